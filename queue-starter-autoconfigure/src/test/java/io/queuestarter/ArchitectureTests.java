@@ -255,8 +255,8 @@ class ArchitectureTests {
 				INTERNAL + "engine.ledger..");
 
 	@ArchTest
-	static final ArchRule fourClassesKnowTheKindsOfTopics = noClasses().that()
-		.haveNameNotMatching(".*\\.(TopicRole|Admission|PartitionUnblocker|SideTopics)(\\$.*)?")
+	static final ArchRule threeClassesKnowTheKindsOfTopics = noClasses().that()
+		.haveNameNotMatching(".*\\.(TopicRole|Admission|SideTopics)(\\$.*)?")
 		.should()
 		.dependOnClassesThat()
 		.belongToAnyOf(TopicRole.Kind.class);

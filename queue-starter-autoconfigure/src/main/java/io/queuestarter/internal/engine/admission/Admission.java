@@ -27,7 +27,7 @@ import io.queuestarter.setting.QueueProperties;
  * Decides whether a record that was just polled or merged runs, waits, moves to another
  * topic or is skipped. The first rule that applies decides; if none does, the record
  * waits for a slot. {@link StartCheck} checks the record again when it has a slot, and
- * {@code PartitionUnblocker} when its partition's window or memory is nearly full.
+ * the strategy of its partition when the window or memory is nearly full.
  * <em>Thread-safe; never blocks.</em>
  */
 public final class Admission {

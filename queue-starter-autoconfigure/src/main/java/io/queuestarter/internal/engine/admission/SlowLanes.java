@@ -33,7 +33,7 @@ public final class SlowLanes {
 	/** Volatile; written under this object's lock. */
 	private volatile long lastComparisonNanos;
 
-	SlowLanes(List<Lane> lanes, int defaultLane, TimeSource time) {
+	public SlowLanes(List<Lane> lanes, int defaultLane, TimeSource time) {
 		long now = time.nanoTime();
 		this.lanes = lanes.stream().map((lane) -> new State(new LaneLoad(lane, now), now)).toList();
 		this.defaultLane = defaultLane;

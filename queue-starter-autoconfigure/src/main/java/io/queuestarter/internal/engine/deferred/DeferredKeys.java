@@ -68,6 +68,8 @@ public final class DeferredKeys implements BacklogStrategy {
 
 	private final PartitionRange range;
 
+	private final BacklogStrategy ofOtherKeys;
+
 	private final DeferralObstacles obstacles;
 
 	private final KeyShares shares = new KeyShares(this::all);
@@ -82,9 +84,12 @@ public final class DeferredKeys implements BacklogStrategy {
 	/**
 	 * Creates the table of a partition that has just been assigned.
 	 * @param stored the keys that a former owner has deferred
+	 * @param ofOtherKeys makes room among the records that stay in the ledger
 	 */
-	public DeferredKeys(PartitionRange range, List<DeferredKey> stored, Deferring deferring) {
+	public DeferredKeys(PartitionRange range, List<DeferredKey> stored, Deferring deferring,
+			BacklogStrategy ofOtherKeys) {
 		this.range = range;
+		this.ofOtherKeys = ofOtherKeys;
 		this.obstacles = new DeferralObstacles(range.ledger(), deferring == Deferring.ON);
 		stored.forEach((key) -> add(new DeferredBacklog(range, key)));
 	}
@@ -210,6 +215,19 @@ public final class DeferredKeys implements BacklogStrategy {
 	@Override
 	public void close() {
 		this.all.forEach((backlog) -> backlog.awaited().dispatchAll());
+	}
+
+	@Override
+	public boolean makeRoom(PartitionRange range, long nowNanos) {
+		return this.ofOtherKeys.makeRoom(range, nowNanos);
+	}
+
+	@Override
+	public void dropIfBehindDropped(Delivery delivery) {
+		// The backlog of a deferred key limits its own memory.
+		if (!delivery.isDeferred()) {
+			this.ofOtherKeys.dropIfBehindDropped(delivery);
+		}
 	}
 
 	@Override

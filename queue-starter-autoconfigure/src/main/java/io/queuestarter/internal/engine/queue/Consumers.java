@@ -196,12 +196,12 @@ final class Consumers implements ConsumerHost {
 				this.lanes.intakeCounts()::lost, this.time);
 		PartitionUnblocker unblocker = this.lanes.newUnblocker(refetcher, () -> !this.hasByteInterceptors,
 				this.moveLogLimit, this.time.nanoTime());
-		Intake intake = new Intake(limits, this::roleOf, this.lanes.newSorter(unblocker), this.lanes.bytes(),
+		Intake intake = new Intake(limits, this::roleOf, this.lanes.newSorter(), this.lanes.bytes(),
 				this.lanes.intakeCounts(), this.time, signal::raise);
 		intake.markCopiesWith(sideTopics()::copyMarkOf);
 		intake
 			.markPausesWith((partition) -> this.pauses.marksOf(partition, roleOf(partition.topic()).allowsSkipping()));
-		intake.setDeferring(this.settings.deferring());
+		intake.setStrategies(unblocker.strategies());
 		QueueConsumer added = ConsumerWiring.wire(this, consumer, readers, this.time, signal, intake, unblocker, reset);
 		BooleanSupplier awaitsOtherQueues = this.runtime.addConsumer(this.settings);
 		long createdNanos = this.time.nanoTime();
@@ -458,11 +458,6 @@ final class Consumers implements ConsumerHost {
 	@Override
 	public Map<TopicPartition, OffsetAndMetadata> skipMergedCopies(ResetPartitions reset) {
 		return this.events.get().skipMergedCopies(reset);
-	}
-
-	@Override
-	public boolean isOrdered() {
-		return this.settings.properties().isOrdered();
 	}
 
 	/** Any consumer takes the letters of a partition that another instance owns. */

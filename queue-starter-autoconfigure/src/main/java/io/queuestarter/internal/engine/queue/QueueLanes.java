@@ -15,7 +15,6 @@ import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 
-import io.queuestarter.Ordering;
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.base.setting.Foreign;
@@ -37,7 +36,7 @@ import io.queuestarter.internal.engine.queue.limits.Rates;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.engine.queue.settings.LaneSettings;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
-import io.queuestarter.internal.engine.room.OrderedBacklogs;
+import io.queuestarter.internal.engine.room.BacklogStrategies;
 import io.queuestarter.internal.engine.room.PartitionUnblocker;
 import io.queuestarter.internal.engine.room.QueuedSurplus;
 import io.queuestarter.internal.engine.settle.Outcomes;
@@ -144,19 +143,20 @@ public final class QueueLanes {
 	PartitionUnblocker newUnblocker(Refetcher refetcher, BooleanSupplier mayReread, LogLimit moveLogLimit,
 			long nowNanos) {
 		List<Lane> lanes = this.engines.stream().map(LaneEngine::parts).toList();
-		QueueProperties values = this.settings.properties();
-		OrderedBacklogs ordered = values.isOrdered()
-				? new OrderedBacklogs(lanes, values.ordering() == Ordering.KEY, refetcher, mayReread, nowNanos) : null;
-		return new PartitionUnblocker(lanes, ordered, this.settings.readsLetters(), refetcher, moveLogLimit,
-				new QueuedSurplus(lanes, this.admission.surplusRule(), this.copyWriter, nowNanos), nowNanos);
+		return new PartitionUnblocker(
+				new BacklogStrategies.Settings(this.settings.properties().ordering(), this.settings.deferring(),
+						this.settings.readsLetters(), mayReread),
+				lanes, refetcher, new QueuedSurplus(lanes, this.admission.surplusRule(), this.copyWriter, nowNanos),
+				moveLogLimit, nowNanos);
 	}
 
 	/** Creates the sorter by which a new consumer submits its records to the lanes. */
-	LaneSorter newSorter(PartitionUnblocker unblocker) {
+	LaneSorter newSorter() {
 		LaneSettings lanes = this.settings.lanes();
 		return new LaneSorter(lanes.rules(), this.engines.stream().map(LaneEngine::dispatcher).toList(),
 				this.settings.properties().zone().own() != null,
-				this.headers.isEmpty() ? this.admission::admits : this::checkAndAdmit, unblocker::dropIfBehindDropped);
+				this.headers.isEmpty() ? this.admission::admits : this::checkAndAdmit,
+				(delivery) -> delivery.range().backlogs().dropIfBehindDropped(delivery));
 	}
 
 	/**

@@ -1,23 +1,27 @@
 package io.queuestarter.internal.engine.room;
 
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 
 import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import io.queuestarter.Ordering;
+import io.queuestarter.internal.engine.admission.Lane;
 import io.queuestarter.internal.engine.deferred.DeferredKeys;
 import io.queuestarter.internal.engine.deferred.Deferring;
-import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.Progress;
 
 /**
- * Chooses the {@link BacklogStrategy} of each partition that one consumer reads.
- * <em>Consumer thread only.</em>
+ * Chooses the {@link BacklogStrategy} of each partition that one consumer reads, from the
+ * ordering and the kind of partition. <em>Consumer thread only.</em>
  */
 public final class BacklogStrategies {
 
@@ -25,11 +29,42 @@ public final class BacklogStrategies {
 
 	private final Deferring deferring;
 
+	private final Choice choice;
+
 	/** The deferred keys of each source partition. Other threads read this map. */
 	private final Map<TopicPartition, BacklogStrategy> sources = new ConcurrentHashMap<>();
 
+	/** Creates strategies that make no room. */
 	public BacklogStrategies(Deferring deferring) {
 		this.deferring = deferring;
+		this.choice = new Choice(BacklogStrategy.NONE, BacklogStrategy.NONE, null);
+	}
+
+	BacklogStrategies(Settings settings, List<Lane> lanes, Blockers blockers, RefetchSelector.Factory selectors,
+			long nowNanos) {
+		this.deferring = settings.deferring();
+		this.choice = switch (settings.ordering()) {
+			case UNORDERED -> new Choice(
+					settings.readsLetters() ? new FailedLetters(blockers, selectors.ofLetters())
+							: new MoveAside(blockers),
+					new SidePartition(blockers, selectors.ofCopies(), new CommitMetadataDefragmenter(lanes)), null);
+			case KEY, PARTITION ->
+				new Choice(new StayInLog(blockers, selectors.ofOrderedSource(), lanes.size() > 1, this.sources),
+						new StayInLog(blockers, selectors.ofOrderedCopies(), lanes.size() > 1, this.sources),
+						new OrderedBacklogs(lanes, settings.ordering() == Ordering.KEY, selectors.refetcher(),
+								settings.mayReread(), nowNanos));
+		};
+	}
+
+	/** Chooses the strategy of a partition that begins with some progress. */
+	public BacklogStrategy open(PartitionRange range, Progress progress) {
+		if (!supportsKeys(range.role())) {
+			return range.role().allowsSkipping() ? this.choice.ofSource() : this.choice.ofCopies();
+		}
+		DeferredKeys keys = new DeferredKeys(range, progress.above().deferred(), this.deferring,
+				this.choice.ofSource());
+		this.sources.put(range.partition(), keys);
+		return keys;
 	}
 
 	private boolean supportsKeys(TopicRole role) {
@@ -47,26 +82,43 @@ public final class BacklogStrategies {
 		return stored.withoutDeferred();
 	}
 
-	/** Chooses the strategy of a partition that begins with some progress. */
-	public BacklogStrategy open(PartitionRange range, Progress progress) {
-		if (supportsKeys(range.role())) {
-			DeferredKeys keys = new DeferredKeys(range, progress.above().deferred(), this.deferring);
-			this.sources.put(range.partition(), keys);
-			return keys;
-		}
-		return (this.deferring == Deferring.UNSUPPORTED) ? BacklogStrategy.NONE : new BacklogStrategy() {
-
-			@Override
-			public boolean holdOr(Delivery delivery, Runnable enter) {
-				return BacklogStrategies.this.sources.getOrDefault(delivery.source(), NONE).holdOr(delivery, enter);
-			}
-
-		};
-	}
-
 	/** Forgets a partition that is no longer read. */
 	public void close(TopicPartition partition) {
 		this.sources.remove(partition);
+	}
+
+	/**
+	 * Whether the records of a topic wait for earlier ones of their key or partition.
+	 * Those of a schedule topic never do, because they run only after a further move.
+	 */
+	public boolean keepsOrder(TopicRole role) {
+		return this.choice.ordered() != null && !role.isSchedule();
+	}
+
+	/** Makes room in the memory that the partitions share, if a check is due. */
+	void shareRoomIfDue(Iterable<PartitionRange> ranges, long nowNanos) {
+		OrderedBacklogs ordered = this.choice.ordered();
+		if (ordered != null) {
+			ordered.makeRoomIfDue(ranges, nowNanos);
+		}
+	}
+
+	/**
+	 * What the choice depends on.
+	 *
+	 * @param readsLetters whether the queue runs a dead-letter listener
+	 * @param mayReread whether a record is certainly the same when it is read again
+	 */
+	public record Settings(Ordering ordering, Deferring deferring, boolean readsLetters, BooleanSupplier mayReread) {
+	}
+
+	/**
+	 * The strategies of one ordering.
+	 *
+	 * @param ofCopies that of side and schedule partitions
+	 * @param ordered null unless records wait for earlier ones
+	 */
+	private record Choice(BacklogStrategy ofSource, BacklogStrategy ofCopies, @Nullable OrderedBacklogs ordered) {
 	}
 
 }

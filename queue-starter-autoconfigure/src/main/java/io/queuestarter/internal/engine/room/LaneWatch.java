@@ -3,8 +3,8 @@ package io.queuestarter.internal.engine.room;
 import io.queuestarter.internal.engine.admission.Lane;
 
 /**
- * Detects that a lane makes no progress. The {@link PartitionUnblocker} then moves its
- * waiting records out of a nearly full partition, so that other lanes can continue.
+ * Detects that a lane makes no progress. Its waiting records then count as
+ * {@link Blockers blocking} a nearly full partition, so that other lanes can continue.
  * <em>Consumer thread only.</em>
  */
 final class LaneWatch {

@@ -4,6 +4,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -16,55 +17,40 @@ import io.queuestarter.internal.engine.waiting.MemoryAllowance;
 import io.queuestarter.internal.engine.waiting.Refetcher;
 
 /**
- * Chooses the records to <em>drop</em> when a partition's memory or window fills up. A
- * dropped record stays unsettled, but its content is removed from memory until the
- * {@link Refetcher} fetches it again.
- * <p>
- * That is for records that cannot move to the side topic: because the queue is ordered,
- * because it runs a dead-letter listener, or because they are in the side topic already.
- * <em>Consumer thread only.</em>
+ * Chooses the records to <em>drop</em> when a partition's memory or window fills up, and
+ * they cannot move. A dropped record stays unsettled, but its content is removed from
+ * memory until the {@link Refetcher} fetches it again. <em>Consumer thread only.</em>
+ *
+ * @param isRetry the records that are dropped although they have had an attempt
+ * @param mayBeSurplus the records that are dropped beyond the allowance of their lane and
+ * tenant, at a given time
+ * @param dropContent drops the content of a record, and returns whether that was possible
  */
-final class RefetchSelector {
-
-	private final List<Lane> lanes;
-
-	private final boolean isOrdered;
-
-	private final boolean dropsFailed;
-
-	private final Refetcher refetcher;
-
-	RefetchSelector(List<Lane> lanes, boolean isOrdered, boolean readsLetters, Refetcher refetcher) {
-		this.dropsFailed = readsLetters && !isOrdered;
-		this.lanes = lanes;
-		this.isOrdered = isOrdered;
-		this.refetcher = refetcher;
-	}
-
-	Refetcher refetcher() {
-		return this.refetcher;
-	}
+record RefetchSelector(List<Lane> lanes, Blockers blockers, Refetcher refetcher, Predicate<Delivery> isRetry,
+		BiPredicate<Delivery, Long> mayBeSurplus, Predicate<Delivery> dropContent) {
 
 	/**
 	 * Whether dropping records would let a partition be read further. That is so if its
 	 * memory is nearly full. If runnable records may lie behind the waiting records, it
 	 * is also so once the commit metadata is half full, because consecutive dropped
-	 * records need only one entry there. In an ordered queue, only the records of another
-	 * lane count as runnable.
+	 * records need only one entry there.
 	 */
-	boolean wouldDroppingHelp(PartitionRange range) {
-		boolean isMoved = PartitionUnblocker.isMoved(range);
-		boolean hidesOthers = this.isOrdered ? this.lanes.size() > 1 : (isMoved || this.dropsFailed);
-		return (this.isOrdered || isMoved || this.dropsFailed)
-				&& (range.memory().isNearlySpent() || (hidesOthers && range.window().isMetadataHalfFull()));
+	static boolean wouldDroppingHelp(PartitionRange range, boolean hidesOthers) {
+		return range.memory().isNearlySpent() || (hidesOthers && range.window().isMetadataHalfFull());
 	}
 
 	/**
-	 * Whether a dead-letter listener has failed for a record, which now waits for its
-	 * retry. Such a listener retries without end, and has no topic to move letters to.
+	 * Drops the records that keep a range full, and returns whether it has dropped any.
 	 */
-	boolean isFailedLetter(Delivery delivery) {
-		return this.dropsFailed && delivery.hasFailed() && delivery.state() == DeliveryState.WAITING;
+	boolean drop(Blockers.Check check) {
+		// Retries make room also in an outage pause, which a record behind them may end.
+		Predicate<Delivery> isDroppable = !check.anyLaneRuns() ? this.isRetry
+				: this.isRetry.or((delivery) -> this.blockers.isBlocking(delivery, check)).or(surplus(check));
+		boolean hasDropped = false;
+		for (Delivery delivery : check.candidates().stream().filter(isDroppable).toList()) {
+			hasDropped |= drop(delivery);
+		}
+		return hasDropped;
 	}
 
 	/**
@@ -72,8 +58,8 @@ final class RefetchSelector {
 	 * failure. However short its delay is, it may keep failing for an hour. A record that
 	 * was just fetched for its retry does not count while it waits for a limit.
 	 */
-	static boolean isWaitingRetry(Delivery delivery) {
-		if (!PartitionUnblocker.isMoved(delivery.range()) || delivery.attempts() == 0) {
+	private static boolean isWaitingRetry(Delivery delivery) {
+		if (delivery.attempts() == 0) {
 			return false;
 		}
 		WaitReason reason = delivery.waitsFor();
@@ -87,23 +73,23 @@ final class RefetchSelector {
 	 * others from being read. The test counts the records that it sees, so that the first
 	 * records of each lane and tenant stay in memory.
 	 */
-	Predicate<Delivery> surplus(PartitionRange range, List<Delivery> candidates, Predicate<Delivery> isOfSlowLane) {
+	private Predicate<Delivery> surplus(Blockers.Check check) {
 		if (this.lanes.size() == 1 && !this.lanes.get(0).hasTenants()) {
 			return (delivery) -> false;
 		}
 		Function<Delivery, Object> laneAndTenant = (delivery) -> Map.entry(delivery.context().index(),
 				delivery.waitingTenant());
 		MemoryAllowance allowance = this.refetcher.allowance()
-			.divide(candidates.stream().map(laneAndTenant).distinct().count());
+			.divide(check.candidates().stream().map(laneAndTenant).distinct().count());
 		Map<Object, LongSummaryStatistics> sizes = new HashMap<>();
 		return (delivery) -> {
 			if (delivery.state() != DeliveryState.QUEUED || delivery.waitedFor(WaitReason.FETCH)
-					|| !(PartitionUnblocker.isMoved(range) || isOfSlowLane.test(delivery))) {
+					|| !this.mayBeSurplus.test(delivery, check.nowNanos())) {
 				return false;
 			}
 			LongSummaryStatistics before = sizes.computeIfAbsent(laneAndTenant.apply(delivery),
 					(key) -> new LongSummaryStatistics());
-			boolean isSurplus = !allowance.allowsMore(range, before.getSum(), before.getCount());
+			boolean isSurplus = !allowance.allowsMore(check.range(), before.getSum(), before.getCount());
 			before.accept(delivery.size());
 			return isSurplus;
 		};
@@ -111,20 +97,15 @@ final class RefetchSelector {
 
 	/**
 	 * Drops a new record if earlier records of its key, or of its lane and tenant, are
-	 * dropped, because it will run after them. That does not apply where failed letters
-	 * are dropped, because new letters do not wait for those.
+	 * dropped, because it will run after them.
 	 */
 	void dropIfBehindDropped(Delivery delivery) {
-		if (delivery.isDeferred()) {
-			// The backlog of its key limits its own memory.
-			return;
-		}
 		if (this.refetcher.isBehindDroppedFollower(delivery)) {
 			if (mayDropUntried(delivery)) {
 				this.refetcher.dropFollower(delivery);
 			}
 		}
-		else if (!this.dropsFailed && this.refetcher.isBehindDropped(delivery)) {
+		else if (this.refetcher.isBehindDropped(delivery)) {
 			drop(delivery);
 		}
 	}
@@ -138,13 +119,13 @@ final class RefetchSelector {
 	}
 
 	/** Drops the content of a record, and returns whether that was possible. */
-	boolean drop(Delivery delivery) {
+	private boolean drop(Delivery delivery) {
 		if (delivery.goesBeforeWaiting()) {
 			// Records that it has passed could hold the memory that it needs to come
 			// back.
 			return false;
 		}
-		if (isFailedLetter(delivery) || isWaitingRetry(delivery)) {
+		if (this.isRetry.test(delivery)) {
 			delivery.forgetAttempt();
 		}
 		else if (delivery.isBegun()) {
@@ -152,15 +133,45 @@ final class RefetchSelector {
 			// that.
 			return false;
 		}
-		if (!this.isOrdered) {
-			return this.refetcher.drop(delivery, true);
+		return this.dropContent.test(delivery);
+	}
+
+	/** Creates the selector for each kind of partition. */
+	record Factory(List<Lane> lanes, Blockers blockers, Refetcher refetcher, QueuedSurplus surplus) {
+
+		RefetchSelector ofLetters() {
+			return of(FailedLetters::isFailed, this.surplus::isOfSlowLane,
+					(letter) -> this.refetcher.drop(letter, true));
 		}
-		// The key is cached while the content is still there. A side partition must not
-		// widen its window, because scheduled records of an ordered queue do not run in
-		// the order of their offsets.
-		delivery.orderKey();
-		return this.refetcher.drop(delivery, !PartitionUnblocker.isMoved(delivery.range())
-				&& this.lanes.get(0).routes().sideTopics().areConfigured());
+
+		RefetchSelector ofCopies() {
+			return of(RefetchSelector::isWaitingRetry, (copy, now) -> true, (copy) -> this.refetcher.drop(copy, true));
+		}
+
+		RefetchSelector ofOrderedSource() {
+			return of((delivery) -> false, this.surplus::isOfSlowLane,
+					(delivery) -> dropInOrder(delivery, this.lanes.get(0).routes().sideTopics().areConfigured()));
+		}
+
+		/**
+		 * A side partition must not widen its window, because scheduled records of an
+		 * ordered queue do not run in the order of their offsets.
+		 */
+		RefetchSelector ofOrderedCopies() {
+			return of(RefetchSelector::isWaitingRetry, (copy, now) -> true, (copy) -> dropInOrder(copy, false));
+		}
+
+		private boolean dropInOrder(Delivery delivery, boolean widensWindow) {
+			// The key is cached while the content is still there.
+			delivery.orderKey();
+			return this.refetcher.drop(delivery, widensWindow);
+		}
+
+		private RefetchSelector of(Predicate<Delivery> isRetry, BiPredicate<Delivery, Long> mayBeSurplus,
+				Predicate<Delivery> dropContent) {
+			return new RefetchSelector(this.lanes, this.blockers, this.refetcher, isRetry, mayBeSurplus, dropContent);
+		}
+
 	}
 
 }

@@ -28,10 +28,10 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.Backoff;
-import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.engine.admission.FreezeDetector;
 import io.queuestarter.internal.engine.admission.Lane;
 import io.queuestarter.internal.engine.admission.StartCheck;
+import io.queuestarter.internal.engine.admission.Unblockers;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.IntakeCounts;
 import io.queuestarter.internal.engine.consumer.intake.IntakeLimits;
@@ -63,7 +63,6 @@ import io.queuestarter.internal.engine.settle.Outcomes;
 import io.queuestarter.internal.engine.settle.Settler;
 import io.queuestarter.internal.engine.settle.StuckHandlers;
 import io.queuestarter.internal.engine.waiting.ParkedRecords;
-import io.queuestarter.internal.engine.waiting.Refetcher;
 import io.queuestarter.internal.engine.waiting.Routes;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 import io.queuestarter.test.ManualClock;
@@ -197,10 +196,9 @@ final class FailingService {
 		this.intake = new Intake(new IntakeLimits(Integer.MAX_VALUE, 1_000, 10 << 20, 500, 5 << 20),
 				this.sideTopics::role, new LaneSorter(this.dispatcher), bytes, new IntakeCounts(), this.clock, () -> {
 				});
-		this.unblocker = new PartitionUnblocker(
-				List.of(new Lane(this.dispatcher, this.circuits, parkedRecords, routes, this.settler,
-						Duration.ofSeconds(30), null, false, null, null)),
-				false, Refetcher.none(this.clock), new LogLimit(this.clock::nanoTime), 0);
+		this.unblocker = Unblockers.unordered(new Lane(this.dispatcher, this.circuits, parkedRecords, routes,
+				this.settler, Duration.ofSeconds(30), null, false, null, null), this.clock);
+		this.intake.setStrategies(this.unblocker.strategies());
 		for (String topic : List.of(TOPIC, TOPIC + "-retry")) {
 			IntStream.range(0, PARTITIONS)
 				.mapToObj((partition) -> new TopicPartition(topic, partition))

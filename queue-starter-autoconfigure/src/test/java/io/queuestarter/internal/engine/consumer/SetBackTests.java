@@ -49,7 +49,7 @@ class SetBackTests {
 		this.intake.accept(Records.polled(Records.range(P0, 0, 5, 0)));
 		this.intake.proceed(false, Integer.MIN_VALUE);
 
-		OffsetAndMetadata commit = Objects.requireNonNull(this.intake.requirePartition(P0).ranges().commit());
+		OffsetAndMetadata commit = Objects.requireNonNull(this.intake.requirePartition(P0).ranges().commit().current());
 
 		assertThat(commit.offset()).isZero();
 		assertThat(commit.leaderEpoch().orElse(0)).isZero();

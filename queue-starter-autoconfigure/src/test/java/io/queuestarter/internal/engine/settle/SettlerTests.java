@@ -28,10 +28,10 @@ import io.queuestarter.QueueRejectException;
 import io.queuestarter.QueueRetryException;
 import io.queuestarter.internal.base.clock.Backoff;
 import io.queuestarter.internal.base.context.RecordContext;
-import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.engine.admission.FreezeDetector;
 import io.queuestarter.internal.engine.admission.Lane;
 import io.queuestarter.internal.engine.admission.StartCheck;
+import io.queuestarter.internal.engine.admission.Unblockers;
 import io.queuestarter.internal.engine.copies.CopyWriter;
 import io.queuestarter.internal.engine.copies.DeadLetterReason;
 import io.queuestarter.internal.engine.copies.Destination;
@@ -41,6 +41,7 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
+import io.queuestarter.internal.engine.delivery.range.Progress;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
 import io.queuestarter.internal.engine.failure.ExceptionTypes;
@@ -56,7 +57,6 @@ import io.queuestarter.internal.engine.outage.Circuits;
 import io.queuestarter.internal.engine.outage.OutageSettings;
 import io.queuestarter.internal.engine.room.PartitionUnblocker;
 import io.queuestarter.internal.engine.waiting.ParkedRecords;
-import io.queuestarter.internal.engine.waiting.Refetcher;
 import io.queuestarter.internal.engine.waiting.Routes;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 import io.queuestarter.test.ManualClock;
@@ -644,10 +644,9 @@ class SettlerTests {
 		this.range.queues().pause(true);
 		passTime(Duration.ofMillis(100));
 		assertThat(delivery.state()).isEqualTo(DeliveryState.QUEUED);
-		PartitionUnblocker unblocker = new PartitionUnblocker(
-				List.of(new Lane(this.dispatcher, this.circuits, this.parkedRecords, this.routes, this.settler,
-						Duration.ofSeconds(30), null, false, null, null)),
-				false, Refetcher.none(this.clock), new LogLimit(this.clock::nanoTime), this.clock.nanoTime());
+		PartitionUnblocker unblocker = Unblockers.unordered(new Lane(this.dispatcher, this.circuits, this.parkedRecords,
+				this.routes, this.settler, Duration.ofSeconds(30), null, false, null, null), this.clock);
+		this.range.ranges().setBacklogs(unblocker.strategies().open(this.range, Progress.UNKNOWN));
 
 		passTime(Duration.ofSeconds(1));
 		unblocker.unblockIfDue(List.of(this.range), this.clock.nanoTime());

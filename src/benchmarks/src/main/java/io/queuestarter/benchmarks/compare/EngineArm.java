@@ -16,8 +16,11 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.Ordering;
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.log.LogLimit;
+import io.queuestarter.internal.engine.admission.SlowLanes;
+import io.queuestarter.internal.engine.admission.SurplusRule;
 import io.queuestarter.internal.engine.consumer.ConsumerProxyHandler;
 import io.queuestarter.internal.engine.consumer.ConsumerWiring;
 import io.queuestarter.internal.engine.consumer.IntakeListener;
@@ -27,11 +30,14 @@ import io.queuestarter.internal.engine.consumer.host.LogBounds;
 import io.queuestarter.internal.engine.consumer.host.OffsetReset;
 import io.queuestarter.internal.engine.consumer.host.PartitionMemory;
 import io.queuestarter.internal.engine.consumer.topicid.TopicIdTracker;
+import io.queuestarter.internal.engine.deferred.Deferring;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.outage.Circuit;
 import io.queuestarter.internal.engine.reread.Readers;
+import io.queuestarter.internal.engine.room.BacklogStrategies;
 import io.queuestarter.internal.engine.room.PartitionUnblocker;
+import io.queuestarter.internal.engine.room.QueuedSurplus;
 import io.queuestarter.internal.engine.waiting.Refetcher;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 
@@ -87,7 +93,11 @@ final class EngineArm implements Arm {
 			ConsumerSignal signal = new ConsumerSignal();
 			this.stages = new Stages(scenario.inFlight(), Math.max(1000, 2 * scenario.inFlight()), workers, timer,
 					this::handle, signal::raise);
-			PartitionUnblocker unblocker = new PartitionUnblocker(List.of(), false, Refetcher.none(TimeSource.SYSTEM),
+			SurplusRule surplus = new SurplusRule(new SlowLanes(List.of(), 0, TimeSource.SYSTEM), false,
+					(topic) -> false);
+			PartitionUnblocker unblocker = new PartitionUnblocker(
+					new BacklogStrategies.Settings(Ordering.UNORDERED, Deferring.UNSUPPORTED, false, () -> true),
+					List.of(), Refetcher.none(TimeSource.SYSTEM), new QueuedSurplus(List.of(), surplus, null, 0),
 					new LogLimit(System::nanoTime), 0);
 			this.consumer = new ConsumerProxyHandler(
 					() -> ConsumerWiring.wire(this, kafka, Readers.NONE, TimeSource.SYSTEM, signal,

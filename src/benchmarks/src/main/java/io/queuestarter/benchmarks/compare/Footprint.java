@@ -83,7 +83,7 @@ public final class Footprint {
 					delivery.settle(DeliveryState.QUEUED);
 				}
 			});
-			range.ranges().commit();
+			range.ranges().commit().current();
 		}
 		long held = heap() - before;
 		int settled = ranges.stream().mapToInt((range) -> range.ledger().settled()).sum();

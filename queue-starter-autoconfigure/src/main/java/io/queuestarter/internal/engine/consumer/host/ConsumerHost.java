@@ -91,11 +91,6 @@ public interface ConsumerHost {
 	default void holdsRecords() {
 	}
 
-	/** Whether records wait for earlier ones of their key or partition. */
-	default boolean isOrdered() {
-		return false;
-	}
-
 	/** The attempts of an ordered queue whose handler has not returned. */
 	default List<Attempt> callsWithKeys() {
 		return List.of();

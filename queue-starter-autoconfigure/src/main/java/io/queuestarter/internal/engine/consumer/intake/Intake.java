@@ -127,12 +127,13 @@ public final class Intake {
 		this.pauseMarks = marks;
 	}
 
-	/**
-	 * Sets what the queue does with deferred keys. Call it before the first partition
-	 * begins.
-	 */
-	public void setDeferring(Deferring mode) {
-		this.strategies = new BacklogStrategies(mode);
+	/** Sets who chooses the strategies. Call it before the first partition begins. */
+	public void setStrategies(BacklogStrategies strategies) {
+		this.strategies = strategies;
+	}
+
+	public BacklogStrategies strategies() {
+		return this.strategies;
 	}
 
 	/**
@@ -145,8 +146,7 @@ public final class Intake {
 			int incarnation) {
 		Progress progress = this.strategies.restore(partition, this.roles.apply(partition.topic()), stored);
 		PartitionRanges ranges = new PartitionRanges(this.codec, progress.mark());
-		ranges.markCopiesWith(() -> this.copyMarks.apply(partition.topic()));
-		ranges.markPausesWith(() -> this.pauseMarks.apply(partition));
+		ranges.commit().markWith(() -> this.copyMarks.apply(partition.topic()), () -> this.pauseMarks.apply(partition));
 		openRanges(partition, progress, ranges);
 		ranges.setBacklogs(this.strategies.open(ranges.last(), progress));
 		OwnedPartition owned = new OwnedPartition(ranges.last(), committed, incarnation, this.counts);

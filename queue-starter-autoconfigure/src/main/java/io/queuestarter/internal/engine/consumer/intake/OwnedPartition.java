@@ -166,7 +166,7 @@ public final class OwnedPartition {
 	 * crash search would otherwise wait for a commit that is never sent.
 	 */
 	public @Nullable OffsetAndMetadata offsetToCommit() {
-		OffsetAndMetadata current = this.ranges.commit();
+		OffsetAndMetadata current = this.ranges.commit().current();
 		OffsetAndMetadata before = this.committed;
 		boolean isKnown = current != null && before != null && this.unanswered.isEmpty()
 				&& before.offset() == current.offset() && before.metadata().equals(current.metadata());

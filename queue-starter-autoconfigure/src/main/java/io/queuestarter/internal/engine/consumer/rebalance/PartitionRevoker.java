@@ -251,8 +251,8 @@ public final class PartitionRevoker {
 	 */
 	private boolean allowsHandover(OwnedPartition partition) {
 		return partition.ranges().sum(PartitionRange::outstanding) == 0 || (this.recreatedTopics.mayCommit(partition)
-				&& !this.recreatedTopics.identityOf(partition.id()).isEmpty() && !partition.ranges().isTruncated()
-				&& this.crashSearch.allowsHandover(partition.ranges()));
+				&& !this.recreatedTopics.identityOf(partition.id()).isEmpty()
+				&& !partition.ranges().commit().isTruncated() && this.crashSearch.allowsHandover(partition.ranges()));
 	}
 
 	/** Returns whether the broker has accepted the commit. */

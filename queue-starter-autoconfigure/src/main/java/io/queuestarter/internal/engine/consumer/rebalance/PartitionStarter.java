@@ -37,6 +37,7 @@ import io.queuestarter.internal.engine.consumer.topicid.RecreatedTopicDetector;
 import io.queuestarter.internal.engine.crash.CrashSearch;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.handover.Handovers;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.Progress;
 import io.queuestarter.internal.engine.ledger.AckedSetText;
 import io.queuestarter.internal.engine.ledger.HandoverMark;
@@ -106,7 +107,7 @@ public final class PartitionStarter {
 		this.crashSearch = crashSearch;
 		this.reset = reset;
 		this.created = time.now();
-		this.stored = new StoredProgress(queue, consumer, recreatedTopics, reset);
+		this.stored = new StoredProgress(queue, consumer, intake, recreatedTopics, reset);
 		this.sideReset = new SideTopicReset(queue, consumer);
 	}
 
@@ -242,12 +243,9 @@ public final class PartitionStarter {
 	 */
 	private Map<TopicPartition, OffsetAndMetadata> skipMergedCopies(Collection<TopicPartition> partitions,
 			Map<TopicPartition, OffsetAndMetadata> found) {
-		if (!this.queue.isOrdered()) {
-			return found;
-		}
 		// Without a commit, a source that starts at its end runs no original again.
 		List<TopicPartition> sources = partitions.stream()
-			.filter((partition) -> this.queue.sideTopics().role(partition.topic()).allowsSkipping())
+			.filter((partition) -> isOrderedSource(this.queue.sideTopics().role(partition.topic())))
 			.filter((partition) -> (found.get(partition) != null)
 					? CommitAuthor.of(found.get(partition)) != CommitAuthor.QUEUE : !this.reset.isLatest())
 			.toList();
@@ -258,6 +256,10 @@ public final class PartitionStarter {
 		all.putAll(this.queue.skipMergedCopies(new ResetPartitions(sources, found, this.consumer,
 				(side) -> this.intake.partition(side) != null, this.queue.memory(), this.queue.metadataLimit())));
 		return all;
+	}
+
+	private boolean isOrderedSource(TopicRole role) {
+		return role.allowsSkipping() && this.intake.strategies().keepsOrder(role);
 	}
 
 	/**
@@ -368,13 +370,13 @@ public final class PartitionStarter {
 				mayHaveGaps ? progress.withLongGaps() : progress.withGaps(List.of()), committed,
 				this.recreatedTopics.incarnationOf(partition));
 		if (owned.role().allowsSkipping()) {
-			owned.ranges().markIdleCommits();
+			owned.ranges().commit().markIdleCommits();
 		}
 		if (committed != null) {
 			// With the next stamp, a mark that a mirror has copied would count as ours.
 			AckedSetText.read(committed.offset(), committed.metadata())
 				.filter((text) -> text.stamp().fits(this.recreatedTopics.identityOf(partition), partition.partition()))
-				.ifPresent((text) -> owned.ranges().inheritPauses(text.pauses()));
+				.ifPresent((text) -> owned.ranges().commit().inheritPauses(text.pauses()));
 		}
 		Handovers handovers = this.queue.handovers();
 		if (progress.mark() instanceof HandoverMark handover && handovers != null) {

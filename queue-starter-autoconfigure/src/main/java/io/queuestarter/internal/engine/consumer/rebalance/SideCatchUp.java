@@ -63,7 +63,8 @@ public final class SideCatchUp {
 	/** Begins the wait of a partition that has started, if it is an ordered source. */
 	void started(OwnedPartition partition) {
 		SideTopics topics = this.queue.sideTopics();
-		if (this.queue.isOrdered() && topics.areConfigured() && partition.role().allowsSkipping()) {
+		if (this.intake.strategies().keepsOrder(partition.role()) && topics.areConfigured()
+				&& partition.role().allowsSkipping()) {
 			String side = topics.nameFor(partition.id().topic());
 			partition.ranges()
 				.setAwaitedLetters(new AwaitedLetters(this.queue::endedPauses,

@@ -9,7 +9,6 @@ import java.util.Set;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -18,6 +17,7 @@ import org.slf4j.LoggerFactory;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
 import io.queuestarter.internal.engine.consumer.host.OffsetReset;
 import io.queuestarter.internal.engine.consumer.host.PartitionMemory;
+import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.topicid.RecreatedTopicDetector;
 import io.queuestarter.internal.engine.delivery.range.Progress;
 import io.queuestarter.internal.engine.ledger.AckedSet;
@@ -33,8 +33,8 @@ import io.queuestarter.internal.engine.ledger.EndMark;
  * @param recreatedTopics knows whether a commit belongs to its topic
  * @param reset where a partition starts whose commit lies beyond its end
  */
-record StoredProgress(ConsumerHost queue, Consumer<?, ?> consumer, RecreatedTopicDetector recreatedTopics,
-		OffsetReset reset) {
+record StoredProgress(ConsumerHost queue, Consumer<?, ?> consumer, Intake intake,
+		RecreatedTopicDetector recreatedTopics, OffsetReset reset) {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(StoredProgress.class);
 
@@ -161,7 +161,7 @@ record StoredProgress(ConsumerHost queue, Consumer<?, ?> consumer, RecreatedTopi
 	 * the last.
 	 */
 	private boolean mayTrustMemory(TopicPartition partition) {
-		return !this.queue.isOrdered() || this.queue.sideTopics().isScheduleTopic(partition.topic());
+		return !this.intake.strategies().keepsOrder(this.queue.sideTopics().role(partition.topic()));
 	}
 
 	/**

@@ -145,8 +145,8 @@ public final class PartitionViews implements PollStep {
 		long delay = reader.nanosUntilDue(this.time);
 		int tracked = (int) ranges.sum((range) -> range.ledger().tracked());
 		boolean isBehind = tracked > 0 || !ranges.backlogs().isEmpty() || (log.end() > next && delay == 0);
-		Commit commit = new Commit(partition.committedOffset(), partition.metadataLength(), ranges.isTruncated(),
-				this.committer.schedule().failingSince());
+		Commit commit = new Commit(partition.committedOffset(), partition.metadataLength(),
+				ranges.commit().isTruncated(), this.committer.schedule().failingSince());
 		OpenRecord head = headOf(ranges.first());
 		boolean isFetchLimited = isPaused(partition);
 		boolean isPaused = ranges.last().queues().isPaused();

@@ -129,7 +129,7 @@ public final class RecreatedTopicDetector {
 		for (OwnedPartition partition : partitions) {
 			TopicPartition id = partition.id();
 			partition.ranges().noteTopicId(identityOf(id));
-			partition.ranges().stamp(PartitionStamp.of(this.topicIds.identity(id.topic()), id.partition()));
+			partition.ranges().commit().stamp(PartitionStamp.of(this.topicIds.identity(id.topic()), id.partition()));
 		}
 	}
 

@@ -12,7 +12,7 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 /**
  * What happens to a backlog in one partition: it moves aside to another topic, or it
  * stays in the log. Intake, ranges and the commit ask this strategy, and never the
- * ordering.
+ * ordering. {@code BacklogStrategies} chooses it.
  * <p>
  * A strategy may take backlogs out of the window, by settling their records in the ledger
  * although they are unfinished. It must then name these backlogs in each commit, and hold
@@ -54,6 +54,23 @@ public interface BacklogStrategy {
 
 	/** Ends all waits, because the partition is no longer read. */
 	default void close() {
+	}
+
+	// Making room
+
+	/**
+	 * Moves or drops the records that block a range, if it is nearly full.
+	 * @return whether further such records may follow soon
+	 */
+	default boolean makeRoom(PartitionRange range, long nowNanos) {
+		return false;
+	}
+
+	/**
+	 * Drops the content of a record that is about to be submitted, if it will run after
+	 * records that are dropped already.
+	 */
+	default void dropIfBehindDropped(Delivery delivery) {
 	}
 
 	// The commit

@@ -3,18 +3,13 @@ package io.queuestarter.internal.engine.delivery.range;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
-import java.util.function.ToIntFunction;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
@@ -23,35 +18,25 @@ import io.queuestarter.internal.engine.delivery.StartRequest;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
-import io.queuestarter.internal.engine.ledger.CopyMark;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 import io.queuestarter.internal.engine.ledger.OwnerMark;
-import io.queuestarter.internal.engine.ledger.PartitionStamp;
-import io.queuestarter.internal.engine.ledger.PauseMark;
 
 /**
- * All ranges of an assigned partition, and the one commit that describes them. A range is
- * a span of offsets with its own watermark and its own ledger, which tracks what is
- * settled. Usually there is one range. For {@code fresh-first}, a {@link RangeSplit} adds
- * a gap and a new last range. This class also holds the state that concerns the whole
- * partition. <em>Consumer thread only</em>, except where a method says otherwise.
+ * All ranges of an assigned partition. A range is a span of offsets with its own
+ * watermark and its own ledger, which tracks what is settled. Usually there is one range.
+ * For {@code fresh-first}, a {@link RangeSplit} adds a gap and a new last range. This
+ * class also holds the state that concerns the whole partition. <em>Consumer thread
+ * only</em>, except where a method says otherwise.
  */
 /*
  * Each range covers the offsets from its watermark to its end. An offset is settled if no
  * range has it unsettled. So ranges may overlap, and a finished range is simply removed.
  * For example, a gap has the watermark 100 and ends at 5000, and the last range has the
  * watermark 5020. The commit then has the offset 100, and lists 5000 to 5019 as settled.
- *
- * The commit metadata has a limited size. It lists the settled offsets as a bitmap or as
- * run lengths, and a bitmap cannot span a long gap. The ranges then share the space for
- * run lengths: the last range may use three quarters of it at most, and so may all other
- * ranges together.
  */
 public final class PartitionRanges implements RecordHolder {
 
-	private static final double MAX_METADATA_SHARE = 0.75;
-
-	private final AckedSetCodec codec;
+	private final PartitionCommit commit;
 
 	private final Suspects suspects;
 
@@ -86,24 +71,11 @@ public final class PartitionRanges implements RecordHolder {
 	/** Volatile; written by the consumer thread. */
 	private volatile boolean isCutOff;
 
-	private PartitionStamp stamp = PartitionStamp.NONE;
-
 	/** Volatile; set once by the consumer thread. */
 	private volatile String topicId = "";
 
 	/** Volatile; set before the first record. */
 	private volatile BacklogStrategy backlogs = BacklogStrategy.NONE;
-
-	private Supplier<CopyMark> copies = () -> CopyMark.NONE;
-
-	private Supplier<@Nullable List<PauseMark>> pausesInForce = List::of;
-
-	/** The marks of the last commit. They stay while the pauses in force are unknown. */
-	private List<PauseMark> pauses = List.of();
-
-	private boolean marksIdleCommits;
-
-	private boolean isTruncated;
 
 	private boolean isFreshFirst;
 
@@ -115,7 +87,7 @@ public final class PartitionRanges implements RecordHolder {
 	 * may have crashed
 	 */
 	public PartitionRanges(AckedSetCodec codec, OwnerMark mark) {
-		this.codec = codec;
+		this.commit = new PartitionCommit(this, codec);
 		this.suspects = new Suspects(mark);
 	}
 
@@ -146,8 +118,9 @@ public final class PartitionRanges implements RecordHolder {
 		this.backlogs = strategy;
 	}
 
-	AckedSetCodec codec() {
-		return this.codec;
+	/** The one commit that describes all ranges. */
+	public PartitionCommit commit() {
+		return this.commit;
 	}
 
 	/** Whether there are several ranges. */
@@ -351,7 +324,7 @@ public final class PartitionRanges implements RecordHolder {
 	 * The combined progress of all ledgers, in which unacknowledged records count as
 	 * settled.
 	 */
-	private Progress ledgerProgress() {
+	Progress ledgerProgress() {
 		if (!isSplit()) {
 			return this.backlogs.addTo(last().progress());
 		}
@@ -378,7 +351,7 @@ public final class PartitionRanges implements RecordHolder {
 	 * The leader epoch to commit. While a gap has not been fetched yet, its older epoch
 	 * is used, because a later epoch would hide a truncation from the next owner.
 	 */
-	private int leaderEpoch() {
+	int leaderEpoch() {
 		if (!isSplit()) {
 			return last().leaderEpoch();
 		}
@@ -387,40 +360,6 @@ public final class PartitionRanges implements RecordHolder {
 			.mapToInt(PartitionRange::leaderEpoch)
 			.min()
 			.orElseGet(() -> this.all.stream().mapToInt(PartitionRange::leaderEpoch).max().orElse(-1));
-	}
-
-	/**
-	 * The offset and metadata to commit.
-	 * @return the watermark, the leader epoch and the settled offsets above the
-	 * watermark; or {@code null} if no offset is known. The leader epoch lets clients
-	 * detect a truncated log.
-	 */
-	public @Nullable OffsetAndMetadata commit() {
-		long watermark = watermark();
-		if (watermark < 0) {
-			return null;
-		}
-		// Read after the watermark, because a copy is noted before its record is settled.
-		CopyMark waiting = this.copies.get();
-		AckedSetCodec.Encoded metadata = (isSplit() || !this.backlogs.isEmpty())
-				? this.codec.encode(watermark, ledgerProgress().above(), this.stamp, this.suspects.mark(), waiting)
-				: this.codec.encode(last().ledger(), last().begun(), this.stamp, this.suspects.mark(), waiting);
-		// This check must follow the reading of the ledger. An offset is noted as
-		// unacknowledged before it is settled, so none can be missed.
-		if (this.unacknowledged.first() != UnacknowledgedOffsets.NONE) {
-			Progress acknowledged = progress();
-			watermark = acknowledged.watermark();
-			metadata = this.codec.encode(watermark, acknowledged.above(), this.stamp, this.suspects.mark(), waiting);
-		}
-		this.pauses = Objects.requireNonNullElse(this.pausesInForce.get(), this.pauses);
-		if (!this.pauses.isEmpty()) {
-			metadata = this.codec.withPauses(watermark, metadata, this.stamp, this.pauses);
-		}
-		this.isTruncated = metadata.truncated();
-		int epoch = leaderEpoch();
-		String text = (metadata.text().isEmpty() && this.marksIdleCommits) ? this.codec.idleMark(watermark)
-				: metadata.text();
-		return new OffsetAndMetadata(watermark, (epoch >= 0) ? Optional.of(epoch) : Optional.empty(), text);
 	}
 
 	/**
@@ -448,38 +387,6 @@ public final class PartitionRanges implements RecordHolder {
 	}
 
 	/**
-	 * Sets the stamp that later commits carry. It shows for which partition their
-	 * metadata was written, because MirrorMaker copies metadata to topics with other
-	 * offsets.
-	 */
-	public void stamp(PartitionStamp current) {
-		this.stamp = current;
-	}
-
-	/** Sets who knows the {@link CopyMark} for each commit. */
-	public void markCopiesWith(Supplier<CopyMark> marks) {
-		this.copies = marks;
-	}
-
-	/**
-	 * Sets who knows the marks of pauses for each commit.
-	 * @param inForce returns {@code null} while the pauses are unknown
-	 */
-	public void markPausesWith(Supplier<@Nullable List<PauseMark>> inForce) {
-		this.pausesInForce = inForce;
-	}
-
-	/** Gives each commit metadata, so that it differs from that of a tool. */
-	public void markIdleCommits() {
-		this.marksIdleCommits = true;
-	}
-
-	/** Sets the marks of the commit from which the partition starts. */
-	public void inheritPauses(List<PauseMark> found) {
-		this.pauses = found;
-	}
-
-	/**
 	 * Short id of the topic from which the records were polled, or empty while it is
 	 * unknown. Thread-safe.
 	 */
@@ -494,55 +401,6 @@ public final class PartitionRanges implements RecordHolder {
 		if (this.topicId.isEmpty()) {
 			this.topicId = Origin.shortId(identity);
 		}
-	}
-
-	/**
-	 * Whether the metadata of the last commit was too small to list all settled offsets.
-	 * The next owner would run the missing ones again.
-	 */
-	public boolean isTruncated() {
-		return this.isTruncated;
-	}
-
-	/**
-	 * Whether the commit metadata has space for a further record of a range.
-	 * @param open number of the range's unsettled records that may each need an entry
-	 */
-	boolean hasMetadataSpace(PartitionRange range, int open) {
-		if (!isSplit()) {
-			return this.codec.hasRoomFor(range.ledger(), open, this.backlogs.size());
-		}
-		// A range without unsettled records may exceed its share if it holds the
-		// committed offset, or has settled offsets from an earlier commit ahead of it.
-		// Those offsets take less space only after the records between them have run.
-		return metadataLoad(range, RangeWindow::neededEntries) <= 1
-				|| (open == 0 && (range.ledger().restoredRangesAhead() > 0 || range == first()));
-	}
-
-	/**
-	 * The used fraction of the space that a range has in the commit metadata; above 1, it
-	 * is full. With several ranges, the bitmap or the run lengths count, whichever is
-	 * smaller. Run lengths must fit both the share of three quarters and the whole space.
-	 * For example, if the last range needs 0.6 and a gap 0.1, the last range has the load
-	 * 0.6 / 0.75 = 0.8, and the gap has the total, 0.7.
-	 * @param open returns the number of entries that a range may need
-	 */
-	double metadataLoad(PartitionRange range, ToIntFunction<PartitionRange> open) {
-		if (!isSplit()) {
-			return this.codec.load(range.ledger().span(), open.applyAsInt(range), this.backlogs.size());
-		}
-		PartitionRange last = last();
-		double loadOfShare = 0;
-		double total = 0;
-		long lowest = Long.MAX_VALUE;
-		for (PartitionRange each : this.all) {
-			double load = this.codec.runsLoad(each.ledger(), open.applyAsInt(each));
-			loadOfShare += ((each == last) == (range == last)) ? load : 0;
-			total += load;
-			lowest = Math.min(lowest, each.ledger().watermark());
-		}
-		return Math.min(this.codec.bitmapLoad(last.ledger().knownEnd() - lowest),
-				Math.max(loadOfShare / MAX_METADATA_SHARE, total));
 	}
 
 }

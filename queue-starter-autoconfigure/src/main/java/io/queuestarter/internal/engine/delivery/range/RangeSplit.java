@@ -64,7 +64,7 @@ public final class RangeSplit {
 			runs += (delivery.sequence != next) ? 1 : 0;
 			next = delivery.sequence + 1;
 		}
-		return runs <= Math.ceil(MAX_RUNS * this.range.ranges().codec().shareOfDefault());
+		return runs <= Math.ceil(MAX_RUNS * this.range.ranges().commit().codec().shareOfDefault());
 	}
 
 	/**

@@ -37,8 +37,7 @@ public record RangeWindow(PartitionRange range) {
 	 * might have no space for more settled offsets.
 	 */
 	public boolean isFull() {
-		return this.range.ledger().isFull()
-				|| !this.range.ranges().hasMetadataSpace(this.range, neededEntries(this.range));
+		return this.range.ledger().isFull() || !commit().hasMetadataSpace(this.range, neededEntries(this.range));
 	}
 
 	/**
@@ -46,11 +45,11 @@ public record RangeWindow(PartitionRange range) {
 	 * these sizes.
 	 */
 	public boolean wouldFit(long span, int unsettledRecords, int deferredKeys) {
-		return this.range.ranges().codec().load(span, unsettledRecords, deferredKeys) <= 1;
+		return commit().codec().load(span, unsettledRecords, deferredKeys) <= 1;
 	}
 
 	public void limitTo(int length) {
-		this.range.ranges().codec().limitTo(length);
+		commit().codec().limitTo(length);
 	}
 
 	/**
@@ -64,7 +63,7 @@ public record RangeWindow(PartitionRange range) {
 
 	/** The number of deferred keys for which the commit metadata has space. */
 	public int maxKeys() {
-		return this.range.ranges().codec().maxKeys();
+		return commit().codec().maxKeys();
 	}
 
 	/**
@@ -73,7 +72,7 @@ public record RangeWindow(PartitionRange range) {
 	 * entries and the records behind them can be read.
 	 */
 	public boolean isMetadataHalfFull() {
-		return this.range.ranges().metadataLoad(this.range, RangeWindow::neededEntries) > 0.5;
+		return commit().metadataLoad(this.range, RangeWindow::neededEntries) > 0.5;
 	}
 
 	/**
@@ -82,7 +81,7 @@ public record RangeWindow(PartitionRange range) {
 	 * moved to its end, where they have consecutive offsets and need few entries.
 	 */
 	public boolean isMetadataNearlyFull() {
-		return this.range.ranges().metadataLoad(this.range, (each) -> neededEntries(each) / 3 * 4) > NEARLY_FULL;
+		return commit().metadataLoad(this.range, (each) -> neededEntries(each) / 3 * 4) > NEARLY_FULL;
 	}
 
 	/**
@@ -92,7 +91,7 @@ public record RangeWindow(PartitionRange range) {
 	 * that only the bitmap is measured.
 	 */
 	public boolean exceedsHalfBitmap() {
-		return this.range.ranges().metadataLoad(this.range, (each) -> Integer.MAX_VALUE) > 0.5;
+		return commit().metadataLoad(this.range, (each) -> Integer.MAX_VALUE) > 0.5;
 	}
 
 	/**
@@ -102,9 +101,8 @@ public record RangeWindow(PartitionRange range) {
 	 * settled soon.
 	 */
 	public int size() {
-		double load = this.range.ranges()
-			.metadataLoad(this.range,
-					(each) -> Math.max(0, Math.min(neededEntries(each), each.outstanding() - each.queues().waiting())));
+		double load = commit().metadataLoad(this.range,
+				(each) -> Math.max(0, Math.min(neededEntries(each), each.outstanding() - each.queues().waiting())));
 		return (int) Math.min(this.range.ledger().capacity(),
 				(load > 0) ? Math.max(1, Math.ceil(this.range.ledger().tracked() / load)) : Integer.MAX_VALUE);
 	}
@@ -140,8 +138,12 @@ public record RangeWindow(PartitionRange range) {
 	 */
 	public boolean mayFetch(long offset, boolean hasFewFetched) {
 		// While the range's offsets fit into a bitmap, there is space for any order.
-		return this.range.ranges().hasMetadataSpace(this.range, neededEntries(this.range) / 3 * 4)
+		return commit().hasMetadataSpace(this.range, neededEntries(this.range) / 3 * 4)
 				|| (hasFewFetched && !this.range.dropped().splitsRun(offset));
+	}
+
+	private PartitionCommit commit() {
+		return this.range.ranges().commit();
 	}
 
 }

@@ -43,6 +43,7 @@ import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.reread.Pass;
+import io.queuestarter.internal.engine.room.BacklogStrategies;
 
 /**
  * One partition, its log and its successive owners, with the real intake, ledger, codec
@@ -307,7 +308,7 @@ final class PartitionModel {
 		long position;
 
 		Owner(Progress progress) {
-			this.intake.setDeferring(Deferring.ON);
+			this.intake.setStrategies(new BacklogStrategies(Deferring.ON));
 			for (int left = PartitionModel.this.shortenings; left > 0; left--) {
 				this.intake.shortenCommits();
 			}
@@ -393,7 +394,7 @@ final class PartitionModel {
 
 		OffsetAndMetadata commit() {
 			partition().ranges().advance();
-			return partition().ranges().commit();
+			return partition().ranges().commit().current();
 		}
 
 	}

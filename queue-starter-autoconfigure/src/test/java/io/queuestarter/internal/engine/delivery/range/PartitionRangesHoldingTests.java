@@ -53,7 +53,7 @@ class PartitionRangesHoldingTests {
 		admit(200, null).settle(DeliveryState.QUEUED);
 		this.ranges.advance();
 
-		OffsetAndMetadata commit = this.ranges.commit();
+		OffsetAndMetadata commit = this.ranges.commit().current();
 
 		AckedSet above = AckedSetCodec.decode(100, commit.metadata()).orElseThrow();
 		assertThat(commit.offset()).isEqualTo(100);
@@ -113,7 +113,7 @@ class PartitionRangesHoldingTests {
 		PartitionRange opened = new PartitionRange(P0, TopicRole.source(P0.topic()),
 				new Progress(100, STORED, -1).parts().get(0), 10_000, this.ranges,
 				PartitionTasks.of(dispatcher.open(0)), bytes, bytes, NOTHING);
-		this.ranges.setBacklogs(new DeferredKeys(opened, STORED.deferred(), Deferring.OFF));
+		this.ranges.setBacklogs(new DeferredKeys(opened, STORED.deferred(), Deferring.OFF, BacklogStrategy.NONE));
 		return opened;
 	}
 

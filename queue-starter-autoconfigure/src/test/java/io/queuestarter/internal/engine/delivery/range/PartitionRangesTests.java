@@ -43,7 +43,7 @@ class PartitionRangesTests {
 	void firstOffsetAndFirstLeaderEpochAreCommitted() {
 		open(new Progress(0, AckedSet.EMPTY, 0), NO_END);
 
-		assertThat(this.ranges.commit()).isEqualTo(new OffsetAndMetadata(0, Optional.of(0), ""));
+		assertThat(this.ranges.commit().current()).isEqualTo(new OffsetAndMetadata(0, Optional.of(0), ""));
 	}
 
 	@Test
@@ -137,11 +137,11 @@ class PartitionRangesTests {
 	void olderLeaderEpochIsCommittedUntilItsGapIsFetched() {
 		PartitionRange gap = open(new Progress(100, AckedSet.EMPTY, 3), 5_000);
 		open(new Progress(5_000, AckedSet.EMPTY, 7), NO_END);
-		assertThat(this.ranges.commit().leaderEpoch()).contains(3);
+		assertThat(this.ranges.commit().current().leaderEpoch()).contains(3);
 
 		admit(gap, 100);
 
-		assertThat(this.ranges.commit().leaderEpoch()).contains(7);
+		assertThat(this.ranges.commit().current().leaderEpoch()).contains(7);
 	}
 
 	@Test
@@ -166,13 +166,13 @@ class PartitionRangesTests {
 		assertThat(range.window().isMetadataHalfFull()).isTrue();
 
 		admitScattered(range, 1);
-		this.ranges.commit();
+		this.ranges.commit().current();
 		assertThat(range.window().isFull()).isTrue();
-		assertThat(this.ranges.isTruncated()).isFalse();
+		assertThat(this.ranges.commit().isTruncated()).isFalse();
 
 		admitScattered(range, 500);
-		this.ranges.commit();
-		assertThat(this.ranges.isTruncated()).isTrue();
+		this.ranges.commit().current();
+		assertThat(this.ranges.commit().isTruncated()).isTrue();
 	}
 
 	@Test
@@ -184,8 +184,8 @@ class PartitionRangesTests {
 		admitScattered(gap, 74);
 		admitScattered(last, 454);
 
-		assertThat(this.ranges.metadataLoad(last, PartitionRange::outstanding)).isCloseTo(0.8, within(0.01));
-		assertThat(this.ranges.metadataLoad(gap, PartitionRange::outstanding)).isCloseTo(0.7, within(0.01));
+		assertThat(this.ranges.commit().metadataLoad(last, PartitionRange::outstanding)).isCloseTo(0.8, within(0.01));
+		assertThat(this.ranges.commit().metadataLoad(gap, PartitionRange::outstanding)).isCloseTo(0.7, within(0.01));
 	}
 
 	@Test
@@ -216,7 +216,7 @@ class PartitionRangesTests {
 
 	private void assertCommit(long watermark, AckedSet above) {
 		this.ranges.advance();
-		OffsetAndMetadata commit = this.ranges.commit();
+		OffsetAndMetadata commit = this.ranges.commit().current();
 		assertThat(commit.offset()).isEqualTo(watermark);
 		assertThat(AckedSetCodec.decode(watermark, commit.metadata())).contains(above);
 	}

@@ -46,7 +46,7 @@ class WindowTakeoverTests {
 			offset++;
 		}
 		first.ledger().advance();
-		OffsetAndMetadata commit = Objects.requireNonNull(first.ranges().commit());
+		OffsetAndMetadata commit = Objects.requireNonNull(first.ranges().commit().current());
 
 		PartitionRange next = begin(new Progress(commit.offset(),
 				AckedSetCodec.decode(commit.offset(), commit.metadata()).orElseThrow(), -1), new AckedSetCodec());
@@ -63,7 +63,7 @@ class WindowTakeoverTests {
 			}
 			again++;
 		}
-		assertThat(Objects.requireNonNull(next.ranges().commit()).metadata()).isEqualTo(commit.metadata());
+		assertThat(Objects.requireNonNull(next.ranges().commit().current()).metadata()).isEqualTo(commit.metadata());
 	}
 
 	/** The window of one that has a hole at its end: an aborted transaction, say. */
@@ -78,7 +78,7 @@ class WindowTakeoverTests {
 		}
 		assertThat(first.window().isFull()).isFalse();
 		first.admit(Records.record(Records.partition(0), 30_000, 1), RecordContext.DEFAULT, 0);
-		OffsetAndMetadata commit = Objects.requireNonNull(first.ranges().commit());
+		OffsetAndMetadata commit = Objects.requireNonNull(first.ranges().commit().current());
 
 		PartitionRange next = begin(new Progress(commit.offset(),
 				AckedSetCodec.decode(commit.offset(), commit.metadata()).orElseThrow(), -1), new AckedSetCodec());

@@ -1,0 +1,29 @@
+package io.queuestarter.internal.engine.admission;
+
+import java.util.List;
+
+import io.queuestarter.Ordering;
+import io.queuestarter.internal.base.clock.TimeSource;
+import io.queuestarter.internal.base.log.LogLimit;
+import io.queuestarter.internal.engine.deferred.Deferring;
+import io.queuestarter.internal.engine.room.BacklogStrategies;
+import io.queuestarter.internal.engine.room.PartitionUnblocker;
+import io.queuestarter.internal.engine.room.QueuedSurplus;
+import io.queuestarter.internal.engine.waiting.Refetcher;
+
+/** Creates unblockers for tests that have a lane, but no queue. */
+public final class Unblockers {
+
+	private Unblockers() {
+	}
+
+	public static PartitionUnblocker unordered(Lane lane, TimeSource time) {
+		List<Lane> lanes = List.of(lane);
+		SurplusRule rule = new SurplusRule(new SlowLanes(lanes, 0, time), false, (topic) -> false);
+		return new PartitionUnblocker(
+				new BacklogStrategies.Settings(Ordering.UNORDERED, Deferring.UNSUPPORTED, false, () -> true), lanes,
+				Refetcher.none(time), new QueuedSurplus(lanes, rule, null, time.nanoTime()),
+				new LogLimit(time::nanoTime), time.nanoTime());
+	}
+
+}
