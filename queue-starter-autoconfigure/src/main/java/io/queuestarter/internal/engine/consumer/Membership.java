@@ -3,11 +3,12 @@ package io.queuestarter.internal.engine.consumer;
 import java.util.Set;
 
 import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.InvalidOffsetException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
-import io.queuestarter.internal.engine.consumer.membership.RecoveryWatch;
 import io.queuestarter.internal.engine.consumer.membership.SessionWatch;
 import io.queuestarter.internal.engine.consumer.rebalance.PausedPartitions;
 import io.queuestarter.internal.engine.step.PollStep;
@@ -18,9 +19,21 @@ import io.queuestarter.internal.engine.step.PollStep;
  * consumer that keeps failing is replaced. <em>Consumer thread only</em>, except
  * {@link #problem()}.
  */
+/*
+ * Which errors are fatal depends on the client's version and on the group protocol, and
+ * after a fatal error its polls may succeed without ever returning a record. So the
+ * behaviour decides: a consumer has recovered once its polls succeed and the group
+ * confirms it. An outage of the brokers fails no poll, and so replaces no consumer.
+ */
 final class Membership implements PollStep {
 
 	private static final int SESSIONS_AFTER_A_USELESS_REPLACEMENT = 8;
+
+	/**
+	 * One successful poll proves nothing, because a failure of the consumer for side
+	 * partitions shows only in every second poll.
+	 */
+	private static final int POLLS_TO_RECOVER = 2;
 
 	private final ConsumerHost queue;
 
@@ -32,10 +45,14 @@ final class Membership implements PollStep {
 
 	private final SessionWatch session;
 
-	private final RecoveryWatch recovery;
-
 	/** Volatile; written by the consumer thread. */
 	private volatile @Nullable String problem;
+
+	private long failingSinceNanos;
+
+	private long lastFailureNanos;
+
+	private int successfulPolls;
 
 	Membership(ConsumerHost queue, Consumer<?, ?> member, Consumer<?, ?> consumer, PausedPartitions pauses,
 			TimeSource time) {
@@ -44,7 +61,6 @@ final class Membership implements PollStep {
 		this.pauses = pauses;
 		this.time = time;
 		this.session = new SessionWatch(member, queue::describeGroup);
-		this.recovery = new RecoveryWatch(this.session);
 	}
 
 	@Override
@@ -72,8 +88,14 @@ final class Membership implements PollStep {
 
 	void pollSucceeded() {
 		this.queue.polled(this.time.now());
-		this.recovery.pollSucceeded(this.time.nanoTime());
-		this.problem = this.recovery.problem();
+		if (this.problem == null) {
+			if (this.session.isLapsedWithoutCause()) {
+				noteProblem("the group answers other clients, but not this consumer", true);
+			}
+		}
+		else if (++this.successfulPolls >= POLLS_TO_RECOVER && this.session.isConfirmedAfter(this.lastFailureNanos)) {
+			this.problem = null;
+		}
 	}
 
 	void pollFailed(RuntimeException error) {
@@ -82,9 +104,24 @@ final class Membership implements PollStep {
 		}
 		finally {
 			// A client that cannot even be asked must be replaced, too.
-			this.recovery.pollFailed(error, this.time.nanoTime());
-			this.problem = this.recovery.problem();
+			noteProblem(error.toString(), this.problem == null || concernsOnlyTopic(error));
 		}
+	}
+
+	/**
+	 * A new consumer would get these errors, too. While the group confirms the member,
+	 * the duration of the problem therefore starts again.
+	 */
+	private boolean concernsOnlyTopic(RuntimeException error) {
+		return (error instanceof TopicAuthorizationException || error instanceof InvalidOffsetException)
+				&& this.session.isConfirmedAfter(this.lastFailureNanos);
+	}
+
+	private void noteProblem(String symptom, boolean isNew) {
+		this.lastFailureNanos = this.time.nanoTime();
+		this.failingSinceNanos = isNew ? this.lastFailureNanos : this.failingSinceNanos;
+		this.problem = symptom;
+		this.successfulPolls = 0;
 	}
 
 	/** The failure from which the consumer has not recovered yet, or null. */
@@ -105,11 +142,9 @@ final class Membership implements PollStep {
 			return false;
 		}
 		boolean replacementHasNotHelped = isMember() && problem.equals(earlierProblem);
-		return this.recovery.hasFailedFor(
-				this.queue.sessionPolicy()
-					.patience()
-					.multipliedBy(replacementHasNotHelped ? SESSIONS_AFTER_A_USELESS_REPLACEMENT : 1),
-				this.time.nanoTime());
+		int sessions = replacementHasNotHelped ? SESSIONS_AFTER_A_USELESS_REPLACEMENT : 1;
+		return this.time.nanoTime() - this.failingSinceNanos >= this.queue.sessionPolicy().patience().toNanos()
+				* sessions;
 	}
 
 }

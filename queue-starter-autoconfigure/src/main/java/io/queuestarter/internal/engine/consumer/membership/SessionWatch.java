@@ -188,7 +188,7 @@ public final class SessionWatch {
 	 * connection and the group is not waiting for members. The fault then seems to lie
 	 * with this consumer, which is replaced if it does not recover.
 	 */
-	boolean isLapsedWithoutCause() {
+	public boolean isLapsedWithoutCause() {
 		return this.isLapsed && this.group != null && !this.group.awaitsMembers();
 	}
 
@@ -196,7 +196,7 @@ public final class SessionWatch {
 	 * Whether the group has confirmed the member after the given time, or lists it in a
 	 * current rebalance.
 	 */
-	boolean isConfirmedAfter(long nanos) {
+	public boolean isConfirmedAfter(long nanos) {
 		return (this.hasJoined && this.confirmedNanos - nanos > 0) || waitsInRebalance();
 	}
 
