@@ -361,7 +361,7 @@ class DeferredKeysTests {
 		this.world.kafka.removed.add(this.world.kafka.records(World.TOPIC).get(2_500));
 		large.get(1).isPoison = false;
 		this.world.run(10_000);
-		assertThat(owner().queue.intakeCounts().lostToRetention()).isOne();
+		assertThat(owner().queue.intakeCounts().lost().total()).isOne();
 
 		send(30_000, 1, 1);
 
@@ -417,7 +417,7 @@ class DeferredKeysTests {
 		poison(false);
 		Ledgers.await(this.world, this.world.trips, 60_000);
 
-		assertThat(owner().queue.intakeCounts().lostToRetention()).isEqualTo(isRetention ? 500 : 0);
+		assertThat(owner().queue.intakeCounts().lost().total()).isEqualTo(isRetention ? 500 : 0);
 	}
 
 	@Test

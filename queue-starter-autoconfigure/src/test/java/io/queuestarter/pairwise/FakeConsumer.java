@@ -314,6 +314,9 @@ final class FakeConsumer implements InvocationHandler {
 		}
 		List<TopicPartition> partitions = new ArrayList<>(this.positions.keySet());
 		partitions.removeAll(this.paused);
+		if (!this.kafka.removed.isEmpty()) {
+			partitions.forEach(this::resetIfDeleted);
+		}
 		if (this.kafka.tier.isInUse()) {
 			// The simulation itself lets time pass between the polls of a member.
 			this.fetcher.await(positionsOf(partitions), (this.listener != null) ? Duration.ZERO : timeout);
@@ -340,6 +343,15 @@ final class FakeConsumer implements InvocationHandler {
 		}
 		records.values().removeIf(List::isEmpty);
 		return RETURNS_POSITIONS ? new ConsumerRecords<>(records, next) : new ConsumerRecords<>(records);
+	}
+
+	/** Kafka's client goes on at the start of the log, and does not report that. */
+	private void resetIfDeleted(TopicPartition partition) {
+		List<ConsumerRecord<byte[], byte[]>> log = this.kafka.log(partition);
+		long position = position(partition);
+		if (position < log.size() && this.kafka.removed.contains(log.get((int) position))) {
+			seek(partition, Math.max(position, logStart(partition)));
+		}
 	}
 
 	private Map<TopicPartition, Long> positionsOf(List<TopicPartition> partitions) {

@@ -73,8 +73,8 @@ public final class ConsumerWiring {
 		FetchFlowControl flowControl = intake.flowControl();
 		RecreatedTopicDetector recreatedTopics = new RecreatedTopicDetector(queue.topicIds());
 		DeniedTopics deniedTopics = new DeniedTopics(consumer);
-		RetentionLoss retentionLoss = new RetentionLoss(queue.id(), combined::consumerOf, positions, flowControl,
-				intake.counts(), time.nanoTime());
+		RetentionLoss retentionLoss = new RetentionLoss(combined::consumerOf, positions, flowControl,
+				intake.counts().lost(), time.nanoTime());
 		CrashSearch crashSearch = new CrashSearch(queue.crashHost());
 		SidePartitions sidePartitions = new SidePartitions(queue, combined);
 		SideCatchUp sideCatchUp = new SideCatchUp(queue, consumer, intake, time.nanoTime());
@@ -87,7 +87,7 @@ public final class ConsumerWiring {
 				new PriorityTracker(consumer, intake, time), pauses);
 		Refetcher refetcher = unblocker.refetcher();
 		Gaps gaps = new Gaps(queue.id(), intake, pauses::byContainer, time.nanoTime());
-		Rereader rereader = new Rereader(List.of(refetcher, new Sweeps(queue.id(), intake), gaps), readers,
+		Rereader rereader = new Rereader(List.of(refetcher, new Sweeps(intake), gaps), readers,
 				intake::bytesForDeferredKeys, queue::rereadFailed, time);
 		FreshFirst freshFirst = new FreshFirst(queue, intake, rereader, gaps, positions, time);
 		Committer committer = new Committer(queue, consumer, time, intake, recreatedTopics);

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.range.LostRecords;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.ledger.DeferredKey;
 
@@ -54,6 +55,15 @@ public final class DeferredBacklog {
 	/** The offset at which a former owner has left the key, or -1. */
 	private final long inheritedFrom;
 
+	/** The former owner's count covers the offsets before this one. */
+	private final long inheritedEnd;
+
+	/** Up to so many of the records in the log may have been deleted. */
+	private long inDoubt;
+
+	/** Waits for the end of that doubt. */
+	private @Nullable LostRecords losses;
+
 	private boolean isUntried;
 
 	/** The value of the table's counter when the key last had its turn to be read. */
@@ -66,6 +76,7 @@ public final class DeferredBacklog {
 		this.cursor = range.ledger().next();
 		this.last = -1;
 		this.inheritedFrom = -1;
+		this.inheritedEnd = -1;
 		unfinished.forEach(this::add);
 		this.from = unfinished.get(0).offset();
 	}
@@ -82,6 +93,7 @@ public final class DeferredBacklog {
 		this.inLog = stored.records();
 		this.from = stored.from();
 		this.inheritedFrom = stored.from();
+		this.inheritedEnd = range.ledger().knownEnd();
 		this.isUntried = true;
 		this.awaited.awaitUpTo(this.last);
 	}
@@ -158,18 +170,25 @@ public final class DeferredBacklog {
 	}
 
 	/**
-	 * Notes that retention has deleted the log before an offset.
-	 * @return roughly the number of lost records
+	 * Notes that retention has deleted offsets. Each deleted offset may have held one of
+	 * the key's records, and so may each that is left. So the loss is known exactly only
+	 * when the key has caught up, from the number of records that are still missing.
+	 * @return the change of the count
 	 */
-	public long loseBefore(long logStart) {
-		if (!hasRecordsInLog() || logStart <= this.cursor) {
-			return 0;
+	LostRecords.Count lose(long from, long logStart, LostRecords losses) {
+		long end = Math.max(this.last + 1, this.inheritedEnd);
+		long deleted = Math.min(logStart, end) - Math.max(from, this.cursor);
+		if (deleted <= 0) {
+			return LostRecords.Count.NONE;
 		}
-		double share = (double) (Math.min(logStart, this.last + 1) - this.cursor) / (this.last + 1 - this.cursor);
-		long lost = Math.max(1, Math.round(share * recordsInLog()));
-		this.inLog = Math.max(0, this.inLog - lost);
-		skipTo(logStart);
-		return lost;
+		long before = this.inDoubt;
+		long most = Math.min(this.inLog, before + deleted);
+		long sure = Math.max(0, Math.min(most, this.inLog - (end - this.cursor - deleted)));
+		this.inLog -= sure;
+		this.inDoubt = most - sure;
+		this.losses = losses;
+		skipTo((from <= this.cursor) ? logStart : this.cursor);
+		return new LostRecords.Count(sure, this.inDoubt - before);
 	}
 
 	/** Adds the next record of the key, which has just been read. */
@@ -226,6 +245,10 @@ public final class DeferredBacklog {
 		}
 		this.isUntried &= (first == null) || !(first.hasFailed() || first.state() == DeliveryState.WAITING);
 		if (!hasRecordsInLog() && this.range.ledger().restoredRangesAhead() == 0) {
+			if (this.losses != null && this.inDoubt > 0) {
+				this.losses.recounted(this.range.partition(), Math.min(this.inLog, this.inDoubt), this.inDoubt);
+				this.inDoubt = 0;
+			}
 			// Compaction may have deleted records that were counted.
 			this.inLog = 0;
 			this.awaited.dispatchAll();

@@ -20,6 +20,7 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.Digests;
 import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
+import io.queuestarter.internal.engine.delivery.range.LostRecords;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.Progress;
 import io.queuestarter.internal.engine.ledger.DeferredKey;
@@ -233,6 +234,15 @@ public final class DeferredKeys implements BacklogStrategy {
 	@Override
 	public void lowerTo(long offset) {
 		this.all.forEach((backlog) -> backlog.lowerTo(offset));
+	}
+
+	@Override
+	public void lose(long from, long logStart, LostRecords lost) {
+		LostRecords.Count count = LostRecords.Count.NONE;
+		for (DeferredBacklog backlog : this.all) {
+			count = count.plus(backlog.lose(from, logStart, lost));
+		}
+		lost.inBacklogs(this.range.partition(), count, logStart);
 	}
 
 	@Override

@@ -193,7 +193,7 @@ final class Consumers implements ConsumerHost {
 	QueueConsumer add(Consumer<byte[], byte[]> consumer, Readers readers, ConsumerSignal signal, OffsetReset reset) {
 		IntakeLimits limits = this.settings.limits().within(this.lanes.heapShare());
 		Refetcher refetcher = new Refetcher(readers, limits.bytes(), limits.partitionBytes(), limits.share().dropped(),
-				this.lanes.intakeCounts()::lost, this.time);
+				this.lanes.intakeCounts().lost(), this.time);
 		PartitionUnblocker unblocker = this.lanes.newUnblocker(refetcher, () -> !this.hasByteInterceptors,
 				this.moveLogLimit, this.time.nanoTime());
 		Intake intake = new Intake(limits, this::roleOf, this.lanes.newSorter(), this.lanes.bytes(),

@@ -67,7 +67,7 @@ public final class QueueLanes {
 
 	private final HeapShare heapShare;
 
-	private final IntakeCounts intakeCounts = new IntakeCounts();
+	private final IntakeCounts intakeCounts;
 
 	private final Outcomes outcomes;
 
@@ -96,6 +96,7 @@ public final class QueueLanes {
 			QueueRuntime runtime, TimeSource time, KafkaCopyWriter copyWriter, Runnable capacityListener,
 			DoubleSupplier share, Consumer<Throwable> fatal) {
 		this.settings = settings;
+		this.intakeCounts = new IntakeCounts(settings.id());
 		this.rates = new Rates(share, time);
 		this.heapShare = runtime.shares().add(settings);
 		this.bytes = new ByteBudget(settings.limits().bytes(), this.heapShare::buffer, capacityListener);

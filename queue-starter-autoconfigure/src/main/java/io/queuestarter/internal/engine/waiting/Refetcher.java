@@ -19,6 +19,7 @@ import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
+import io.queuestarter.internal.engine.delivery.range.LostRecords;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.outage.Circuit;
 import io.queuestarter.internal.engine.reread.Pass;
@@ -72,7 +73,7 @@ public final class Refetcher implements RereadClient {
 	/** Limits the restored records of all refetch queues together. */
 	private final MemoryAllowance allowance;
 
-	private final LossCounter lossCounter;
+	private final LostRecords lost;
 
 	private final LogLimit changeLogLimit;
 
@@ -101,7 +102,7 @@ public final class Refetcher implements RereadClient {
 	 * @param partitionBytes part of the buffer that one partition may use
 	 * @param heapBytes maximum memory for the bookkeeping of dropped records
 	 */
-	public Refetcher(Readers readers, long bufferBytes, long partitionBytes, long heapBytes, LossCounter lossCounter,
+	public Refetcher(Readers readers, long bufferBytes, long partitionBytes, long heapBytes, LostRecords lost,
 			TimeSource time) {
 		this.changeLogLimit = new LogLimit(time::nanoTime);
 		this.capacity = (readers != Readers.NONE)
@@ -109,7 +110,7 @@ public final class Refetcher implements RereadClient {
 		this.allowance = new MemoryAllowance(Math.min(partitionBytes, Math.min(bufferBytes, heapBytes) / 2) / 4,
 				MAX_RECORDS_IN_MEMORY);
 		this.allowancePerQueue = this.allowance;
-		this.lossCounter = lossCounter;
+		this.lost = lost;
 		this.retryMemory = new RetryMemory(time);
 		this.tidiedNanos = time.nanoTime();
 		this.retriedNanos = this.tidiedNanos;
@@ -117,8 +118,7 @@ public final class Refetcher implements RereadClient {
 
 	/** Creates a refetcher that drops no record. */
 	public static Refetcher none(TimeSource time) {
-		return new Refetcher(Readers.NONE, 0, 0, 0, (count, isCompacted) -> {
-		}, time);
+		return new Refetcher(Readers.NONE, 0, 0, 0, new LostRecords(""), time);
 	}
 
 	/**
@@ -313,9 +313,7 @@ public final class Refetcher implements RereadClient {
 
 	void reportLost(RefetchQueue queue, int records, boolean isCompacted) {
 		if (records > 0) {
-			this.lossCounter.add(records, isCompacted);
-			LOGGER.warn("{} records of '{}' were lost to retention or compaction while they waited", records,
-					queue.range().partition());
+			this.lost.dropped(queue.range().partition(), records, isCompacted);
 		}
 	}
 
@@ -324,17 +322,6 @@ public final class Refetcher implements RereadClient {
 				"{} has changed since it was first read, and keeps waiting. Either its log was "
 						+ "truncated, or a consumer interceptor changes records in a different way each time",
 				delivery);
-	}
-
-	/**
-	 * Counts dropped records that retention or compaction has deleted before they were
-	 * fetched again. They are settled without having been processed.
-	 */
-	@FunctionalInterface
-	public interface LossCounter {
-
-		void add(long records, boolean isCompacted);
-
 	}
 
 	/** Where a record of a side partition had its last attempt. */

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.base.context.ContextRules;
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
+import io.queuestarter.internal.engine.delivery.range.LostRecords;
 import io.queuestarter.internal.engine.journal.JournalBlock;
 import io.queuestarter.internal.engine.journal.RecordEvent;
 import io.queuestarter.internal.engine.outage.CircuitState;
@@ -55,6 +56,8 @@ public final class OutcomeWatch {
 	private final Map<TopicLane, OutcomeWindow> windows = new HashMap<>();
 
 	private final CountSince expired = new CountSince();
+
+	private final CountSince expiredInDoubt = new CountSince();
 
 	private final CountSince retried = new CountSince();
 
@@ -134,7 +137,9 @@ public final class OutcomeWatch {
 			.stream()
 			.map((window) -> window.lastMinute(now))
 			.reduce(OutcomeCounts.NONE, OutcomeCounts::plus);
-		this.recent = new RecentOutcomes(all, lastMinute, expired(now), retriedInVain(now), unacknowledged(now),
+		countExpired(now);
+		this.recent = new RecentOutcomes(all, lastMinute, this.expired.count() + this.expiredInDoubt.count(),
+				this.expiredInDoubt.count(), retriedInVain(now), unacknowledged(now),
 				this.queue.topics().writesDeadLetters() && this.deadLetters.depth(this.queue) == null, outageCause(),
 				Standstill.of(this.queue, Duration.ofSeconds(now - this.successSecond)));
 	}
@@ -191,12 +196,18 @@ public final class OutcomeWatch {
 						.toList());
 	}
 
-	private long expired(long now) {
-		this.expired.update(this.queue.intakeCounts().expired(), now);
-		if (now - this.expired.lastSecond > EXPIRED_SECONDS) {
-			this.expired.reset(this.expired.value);
+	private void countExpired(long now) {
+		LostRecords.Count count = this.queue.intakeCounts().lost().expired();
+		this.expired.update(count.sure(), now);
+		this.expiredInDoubt.update(count.inDoubt(), now);
+		boolean isOld = now - Math.max(this.expired.lastSecond, this.expiredInDoubt.lastSecond) > EXPIRED_SECONDS;
+		if (isOld) {
+			this.expired.reset(count.sure());
 		}
-		return this.expired.count();
+		// A doubt may end long after it was last reported.
+		if (isOld || this.expiredInDoubt.count() < 0) {
+			this.expiredInDoubt.reset(count.inDoubt());
+		}
 	}
 
 	/**
@@ -267,7 +278,7 @@ public final class OutcomeWatch {
 
 		private long firstSecond;
 
-		private long lastSecond;
+		private long lastSecond = Long.MIN_VALUE / 2;
 
 		void reset(long current) {
 			this.start = current;

@@ -177,10 +177,10 @@ public enum QueueMeter {
 	ABANDONED("abandoned", Kind.COUNTER, (queue) -> queue.outcomes().abandonedCount()),
 
 	/**
-	 * Records that retention deleted before they were fetched, and waiting records that
-	 * compaction removed.
+	 * Records that retention deleted before they ran, and waiting records that compaction
+	 * removed. For a deferred key, it is a lower bound until the key has caught up.
 	 */
-	RETENTION_LOST("retention.lost", Kind.COUNTER, (queue) -> queue.intakeCounts().lostToRetention()),
+	RETENTION_LOST("retention.lost", Kind.COUNTER, (queue) -> queue.intakeCounts().lost().total()),
 
 	/**
 	 * <a href="concepts/failures.md#stuck-handlers">Stuck handlers</a> whose slot was

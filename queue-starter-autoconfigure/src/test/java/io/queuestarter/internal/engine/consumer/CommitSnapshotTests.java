@@ -70,7 +70,7 @@ class CommitSnapshotTests {
 				return null;
 			}));
 		}
-		OwnedPartition partition = new OwnedPartition(range, null, 0, new IntakeCounts());
+		OwnedPartition partition = new OwnedPartition(range, null, 0, new IntakeCounts("test"));
 		start.countDown();
 		long watermark = 0;
 		while (watermark < RECORDS) {

@@ -194,7 +194,8 @@ final class FailingService {
 		ByteBudget bytes = new ByteBudget(10 << 20, () -> {
 		});
 		this.intake = new Intake(new IntakeLimits(Integer.MAX_VALUE, 1_000, 10 << 20, 500, 5 << 20),
-				this.sideTopics::role, new LaneSorter(this.dispatcher), bytes, new IntakeCounts(), this.clock, () -> {
+				this.sideTopics::role, new LaneSorter(this.dispatcher), bytes, new IntakeCounts("test"), this.clock,
+				() -> {
 				});
 		this.unblocker = Unblockers.unordered(new Lane(this.dispatcher, this.circuits, parkedRecords, routes,
 				this.settler, Duration.ofSeconds(30), null, false, null, null), this.clock);

@@ -39,7 +39,7 @@ class SetBackTests {
 
 	private final Intake intake = new Intake(new IntakeLimits(10_000, 10_000, 1 << 20, 10_000, 1 << 20),
 			TopicRole::source, new LaneSorter(this.dispatcher), new ByteBudget(1 << 20, () -> {
-			}), new IntakeCounts(), new ManualClock(), () -> {
+			}), new IntakeCounts("test"), new ManualClock(), () -> {
 			});
 
 	/** The topic was created anew; its leaders begin to count from 0. */

@@ -77,7 +77,7 @@ final class Stages {
 	Intake intake(long bytes, Runnable roomListener) {
 		return new Intake(new IntakeLimits(Integer.MAX_VALUE, this.buffer, bytes, this.buffer / 2, bytes),
 				SIDE_TOPICS::role, new LaneSorter(this.dispatcher), new ByteBudget(bytes, roomListener),
-				new IntakeCounts(), TimeSource.SYSTEM, roomListener);
+				new IntakeCounts("test"), TimeSource.SYSTEM, roomListener);
 	}
 
 	Circuits circuits() {

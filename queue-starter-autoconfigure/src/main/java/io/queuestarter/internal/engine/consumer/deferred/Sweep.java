@@ -5,8 +5,6 @@ import java.util.HashSet;
 import java.util.Set;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
@@ -23,12 +21,8 @@ import io.queuestarter.internal.engine.reread.Pass;
  */
 final class Sweep implements Pass {
 
-	private static final Logger LOGGER = LoggerFactory.getLogger(Sweep.class);
-
 	/** A sweep begins up to this many offsets earlier, to serve other keys as well. */
 	private static final long NEAR_OFFSETS = 5_000;
-
-	private final String queueId;
 
 	private final Intake intake;
 
@@ -41,8 +35,7 @@ final class Sweep implements Pass {
 	/** All records before this offset have been offered. */
 	private long position;
 
-	Sweep(String queueId, Intake intake, OwnedPartition partition, DeferredKeys keys, DeferredBacklog chosen) {
-		this.queueId = queueId;
+	Sweep(Intake intake, OwnedPartition partition, DeferredKeys keys, DeferredBacklog chosen) {
 		this.intake = intake;
 		this.partition = partition;
 		this.keys = keys;
@@ -105,16 +98,8 @@ final class Sweep implements Pass {
 
 	@Override
 	public void deleted(long from, long logStart) {
-		long lost = 0;
-		for (DeferredBacklog backlog : this.keys.all()) {
-			lost += backlog.loseBefore(logStart);
-		}
-		if (lost > 0) {
-			this.intake.counts().lost(lost, false);
-			LOGGER.warn(
-					"About {} records of '{}' were lost to retention: deferred keys of queue '{}' still needed offsets before {}",
-					lost, this.partition.id(), this.queueId, logStart);
-		}
+		// The partition's own reader may have polled later records in time.
+		this.keys.lose(0, Math.min(logStart, range().ledger().next()), this.intake.counts().lost());
 	}
 
 }

@@ -20,12 +20,9 @@ import io.queuestarter.internal.engine.reread.RereadClient;
  */
 public final class Sweeps implements RereadClient {
 
-	private final String queueId;
-
 	private final Intake intake;
 
-	public Sweeps(String queueId, Intake intake) {
-		this.queueId = queueId;
+	public Sweeps(Intake intake) {
 		this.intake = intake;
 	}
 
@@ -66,7 +63,7 @@ public final class Sweeps implements RereadClient {
 			return null;
 		}
 		DeferredBacklog chosen = keys.shares().nextToRead();
-		return (chosen != null) ? new Sweep(this.queueId, this.intake, partition, keys, chosen) : null;
+		return (chosen != null) ? new Sweep(this.intake, partition, keys, chosen) : null;
 	}
 
 }

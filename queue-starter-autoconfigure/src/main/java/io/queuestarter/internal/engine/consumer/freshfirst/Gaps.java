@@ -167,7 +167,7 @@ public final class Gaps implements RereadClient, PollStep {
 
 		@Override
 		public void deleted(long from, long logStart) {
-			RetentionLoss.countLost(Gaps.this.queueId, Gaps.this.intake.counts(), this.reader, from, logStart);
+			RetentionLoss.countLost(Gaps.this.intake.counts().lost(), this.reader, from, logStart);
 		}
 
 		@Override

@@ -2,6 +2,8 @@ package io.queuestarter.internal.engine.consumer.intake;
 
 import java.util.concurrent.atomic.LongAdder;
 
+import io.queuestarter.internal.engine.delivery.range.LostRecords;
+
 /**
  * Counts the records of a queue that were redelivered, came from another zone, or were
  * deleted from the log before they ran. The counts cover all its consumers since the
@@ -13,9 +15,11 @@ public final class IntakeCounts {
 
 	private final LongAdder otherZone = new LongAdder();
 
-	private final LongAdder lostToRetention = new LongAdder();
+	private final LostRecords lost;
 
-	private final LongAdder expired = new LongAdder();
+	public IntakeCounts(String queue) {
+		this.lost = new LostRecords(queue);
+	}
 
 	void admitted(int redeliveredRecords, int otherZoneRecords) {
 		if ((redeliveredRecords | otherZoneRecords) != 0) {
@@ -29,29 +33,8 @@ public final class IntakeCounts {
 		return this.otherZone.sum();
 	}
 
-	/**
-	 * Counts records that the log no longer holds.
-	 * @param isCompacted whether later records with their keys have replaced them
-	 */
-	public void lost(long records, boolean isCompacted) {
-		this.lostToRetention.add(records);
-		this.expired.add(isCompacted ? 0 : records);
-	}
-
-	/**
-	 * Like {@link #lostToRetention()}, but without waiting records that compaction
-	 * removed.
-	 */
-	public long expired() {
-		return this.expired.sum();
-	}
-
-	/**
-	 * Records that retention deleted before this instance fetched them, and waiting
-	 * records that compaction removed.
-	 */
-	public long lostToRetention() {
-		return this.lostToRetention.sum();
+	public LostRecords lost() {
+		return this.lost;
 	}
 
 	/**

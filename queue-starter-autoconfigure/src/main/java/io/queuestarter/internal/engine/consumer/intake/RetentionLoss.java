@@ -8,16 +8,15 @@ import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 import io.queuestarter.internal.engine.consumer.client.Positions;
+import io.queuestarter.internal.engine.delivery.range.LostRecords;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 import io.queuestarter.internal.engine.reread.LogStart;
 
 /**
- * Detects, counts and logs records that retention deleted before they were fetched.
- * <em>Consumer thread only.</em>
+ * Detects records that retention deleted before they were fetched. <em>Consumer thread
+ * only.</em>
  */
 /*
  * Kafka's client does not report that the record at its position was deleted. It just
@@ -36,12 +35,8 @@ import io.queuestarter.internal.engine.reread.LogStart;
  */
 public final class RetentionLoss {
 
-	private static final Logger LOGGER = LoggerFactory.getLogger(RetentionLoss.class);
-
 	/** Time between two checks of partitions without polled records. */
 	private static final long CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-	private final String queue;
 
 	/** The consumer that fetches a partition. */
 	private final Function<TopicPartition, Consumer<?, ?>> consumers;
@@ -50,17 +45,16 @@ public final class RetentionLoss {
 
 	private final FetchFlowControl flowControl;
 
-	private final IntakeCounts counts;
+	private final LostRecords lost;
 
 	private long checkedNanos;
 
-	public RetentionLoss(String queue, Function<TopicPartition, Consumer<?, ?>> consumers, Positions positions,
-			FetchFlowControl flowControl, IntakeCounts counts, long now) {
-		this.queue = queue;
+	public RetentionLoss(Function<TopicPartition, Consumer<?, ?>> consumers, Positions positions,
+			FetchFlowControl flowControl, LostRecords lost, long now) {
 		this.consumers = consumers;
 		this.positions = positions;
 		this.flowControl = flowControl;
-		this.counts = counts;
+		this.lost = lost;
 		this.checkedNanos = now;
 	}
 
@@ -75,7 +69,7 @@ public final class RetentionLoss {
 			long first = records.records(id).get(0).offset();
 			OffsetAndMetadata position = positions.get(id);
 			if (partition != null && expected >= 0 && first > expected && position != null) {
-				countLost(this.queue, this.counts, partition, expected,
+				countLost(this.lost, partition, expected,
 						Math.min(first, LogStart.of(this.consumers.apply(id), id, position.offset()).orElse(0)));
 			}
 		}
@@ -90,26 +84,27 @@ public final class RetentionLoss {
 			return;
 		}
 		this.checkedNanos = now;
+		this.lost.reportLastingDoubt(now);
 		for (RangeReader partition : this.flowControl.readers()) {
 			long expected = partition.expectedPosition();
 			long position = (expected >= 0 && partition.isPositioned()) ? this.positions.of(partition.id()) : -1;
 			if (position > expected) {
-				countLost(this.queue, this.counts, partition, expected, position);
+				countLost(this.lost, partition, expected, position);
 				this.flowControl.reached(partition, position);
 			}
 		}
 	}
 
 	/** Counts the skipped offsets as lost, except those that were settled already. */
-	public static void countLost(String queue, IntakeCounts counts, RangeReader partition, long from, long position) {
+	public static void countLost(LostRecords lost, RangeReader partition, long from, long position) {
 		long to = Math.min(position, partition.range().end());
 		OffsetRanges settled = partition.ledger().settledAboveWatermark();
-		long lost = to - from - (settled.below(to).count() - settled.below(from).count());
-		if (lost > 0) {
-			counts.lost(lost, false);
-			LOGGER.warn("{} records of '{}' were lost to retention: queue '{}' had not yet fetched offsets {} to {}",
-					lost, partition.id(), queue, from, to - 1);
+		long unsettled = to - from - (settled.below(to).count() - settled.below(from).count());
+		if (unsettled > 0) {
+			lost.unread(partition.id(), unsettled, from, to);
 		}
+		// A former owner lists the records of its backlogs as settled.
+		partition.range().backlogs().lose(from, to, lost);
 	}
 
 }

@@ -83,6 +83,10 @@ public interface BacklogStrategy {
 	default void lowerTo(long offset) {
 	}
 
+	/** Counts the records of backlogs among offsets that retention has deleted. */
+	default void lose(long from, long logStart, LostRecords lost) {
+	}
+
 	/** The lowest offset that a backlog holds, or {@link Long#MAX_VALUE}. Thread-safe. */
 	default long from() {
 		return Long.MAX_VALUE;

@@ -38,8 +38,11 @@ record OutcomeVerdicts(RecentOutcomes recent, @Nullable Long deadLetters) {
 		OutcomeCounts counts = this.recent.counts();
 		List<Verdict> found = new ArrayList<>();
 		if (this.recent.expired() > 0) {
+			long sure = this.recent.expired() - this.recent.expiredInDoubt();
+			String range = (sure > 0) ? String.format(Locale.ROOT, "%,d to ", sure) : "up to ";
 			found.add(new Verdict(Verdict.Level.BAD,
-					"The broker has deleted " + Verdict.count(this.recent.expired(), "record") + " that had not run.",
+					"The broker has deleted " + ((this.recent.expiredInDoubt() > 0) ? range : "")
+							+ Verdict.count(this.recent.expired(), "record") + " that had not run.",
 					null));
 		}
 		if (counts.fails(OutcomeCounts.BAD_SHARE)) {

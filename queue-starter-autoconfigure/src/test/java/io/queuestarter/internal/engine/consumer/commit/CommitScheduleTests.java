@@ -251,7 +251,7 @@ class CommitScheduleTests {
 		});
 		return new OwnedPartition(new PartitionRange(Records.partition(0), TopicRole.source("orders"), progress, 10_000,
 				new AckedSetCodec(), PartitionTasks.of(dispatcher.open(0)), budget, budget, () -> {
-				}), committed, 0, new IntakeCounts());
+				}), committed, 0, new IntakeCounts("test"));
 	}
 
 }

@@ -133,7 +133,7 @@ class CommitsModelTests {
 					new Progress((committed != null) ? committed.offset() : -1, AckedSet.EMPTY, -1), 20,
 					new AckedSetCodec(), PartitionTasks.of(this.dispatcher.open(0)), budget, budget, () -> {
 					});
-			this.owned.put(partition, new OwnedPartition(range, committed, 0, new IntakeCounts()));
+			this.owned.put(partition, new OwnedPartition(range, committed, 0, new IntakeCounts("test")));
 			this.open.put(partition, new ArrayList<>());
 			if (committed != null) {
 				this.known.put(partition, committed);

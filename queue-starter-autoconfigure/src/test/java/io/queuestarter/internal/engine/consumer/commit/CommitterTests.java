@@ -84,7 +84,8 @@ class CommitterTests {
 			NOTHING);
 
 	private final Intake intake = new Intake(new IntakeLimits(100, 100, 1 << 20, 100, 1 << 20), TopicRole::source,
-			new LaneSorter(this.dispatcher), new ByteBudget(1 << 20, NOTHING), new IntakeCounts(), this.clock, NOTHING);
+			new LaneSorter(this.dispatcher), new ByteBudget(1 << 20, NOTHING), new IntakeCounts("test"), this.clock,
+			NOTHING);
 
 	private final TopicIdTracker topicIds = new TopicIdTracker("orders", (names) -> describeTopic());
 

@@ -302,7 +302,7 @@ final class PartitionModel {
 
 		final Intake intake = new Intake(new IntakeLimits(10_000, 1_000, 1_000_000, 1_000, 1_000_000),
 				TopicRole::source, new LaneSorter(this.dispatcher), new ByteBudget(1_000_000, () -> {
-				}), new IntakeCounts(), TimeSource.SYSTEM, () -> {
+				}), new IntakeCounts("test"), TimeSource.SYSTEM, () -> {
 				});
 
 		long position;
@@ -365,7 +365,7 @@ final class PartitionModel {
 		}
 
 		void sweep(int count) {
-			Pass sweep = new Sweeps("entries", this.intake).nextPass(ID);
+			Pass sweep = new Sweeps(this.intake).nextPass(ID);
 			if (sweep != null) {
 				Deque<ConsumerRecord<byte[], byte[]>> records = new ArrayDeque<>(read(sweep.position(), count));
 				sweep.read(sweep.position(), records,

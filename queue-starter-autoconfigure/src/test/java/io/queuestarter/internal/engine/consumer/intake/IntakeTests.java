@@ -661,7 +661,7 @@ class IntakeTests {
 
 		private final ManualClock clock = new ManualClock();
 
-		private final IntakeCounts counts = new IntakeCounts();
+		private final IntakeCounts counts = new IntakeCounts("test");
 
 		private final NoAnswers answers = new NoAnswers();
 

@@ -48,7 +48,7 @@ class PendingRecordEvictorTests {
 			new LaneSorter(new Dispatcher<Delivery>(1, 0, (worker) -> {
 			}, (delivery, slot) -> true, () -> {
 			})), new ByteBudget(BUFFER, () -> {
-			}), new IntakeCounts(), this.clock, () -> {
+			}), new IntakeCounts("test"), this.clock, () -> {
 			});
 
 	private final PendingRecordEvictor overflow = new PendingRecordEvictor(

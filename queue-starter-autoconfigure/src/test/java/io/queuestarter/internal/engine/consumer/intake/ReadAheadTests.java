@@ -58,7 +58,7 @@ class ReadAheadTests {
 	private final Intake intake = new Intake(new IntakeLimits(100_000, 1000, BUFFER, 500, BUFFER / 2),
 			(topic) -> TopicRole.source(topic).withDelayAndRank(Duration.ZERO, this.rank),
 			new LaneSorter(this.dispatcher), new ByteBudget(BUFFER, () -> {
-			}), new IntakeCounts(), this.clock, () -> {
+			}), new IntakeCounts("test"), this.clock, () -> {
 			});
 
 	private final FetchFlowControl flowControl = this.intake.flowControl();

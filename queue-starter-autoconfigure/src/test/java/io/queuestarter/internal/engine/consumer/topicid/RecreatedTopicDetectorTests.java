@@ -27,7 +27,7 @@ class RecreatedTopicDetectorTests {
 		}));
 		Dispatcher<Delivery> dispatcher = new Dispatcher<>(1, 0, Runnable::run, (task, slot) -> true, () -> {
 		});
-		OwnedPartition unchanged = new OwnedPartition(Records.range(dispatcher), null, 0, new IntakeCounts());
+		OwnedPartition unchanged = new OwnedPartition(Records.range(dispatcher), null, 0, new IntakeCounts("test"));
 
 		watch.confirm(List.of(unchanged), List.of());
 

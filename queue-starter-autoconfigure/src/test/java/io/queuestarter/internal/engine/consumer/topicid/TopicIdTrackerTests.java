@@ -212,7 +212,7 @@ class TopicIdTrackerTests {
 		Dispatcher<Delivery> dispatcher = new Dispatcher<>(1, 0, Runnable::run, (task, slot) -> true, () -> {
 		});
 		this.partitions.put(partition, new OwnedPartition(Records.range(dispatcher), null,
-				this.watch.incarnationOf(partition), new IntakeCounts()));
+				this.watch.incarnationOf(partition), new IntakeCounts("test")));
 	}
 
 	private List<TopicPartition> renew() {

@@ -87,7 +87,7 @@ class ReportTextTests {
 				Map.of("", new RateShare.Use(0, Map.of("x", 0.25))), 0L, Duration.ZERO,
 				List.of(new TenantStatus("0a1b2c3d", "test", 235)),
 				new RecentOutcomes(new OutcomeCounts(2, Map.of("a.B", 0.5), Map.of(), Map.of()), OutcomeCounts.NONE, 1,
-						0, null, true, "a.C", new Standstill(3, 2, 1, "a.D")),
+						1, 0, null, true, "a.C", new Standstill(3, 2, 1, "a.D")),
 				true,
 				new StuckCalls(4, List.of(new StuckCalls.Call("a.b-0@7", Duration.ofSeconds(40), List.of("a.E")))),
 				new Application("1.4", Instant.EPOCH, null),
