@@ -416,6 +416,7 @@ class DeferredKeysTests {
 
 		poison(false);
 		Ledgers.await(this.world, this.world.trips, 60_000);
+		this.world.run(100);
 
 		assertThat(owner().queue.intakeCounts().lost().total()).isEqualTo(isRetention ? 500 : 0);
 	}
