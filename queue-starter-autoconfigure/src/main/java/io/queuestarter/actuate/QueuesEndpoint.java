@@ -192,7 +192,8 @@ public class QueuesEndpoint {
 	 * @param id id of the queue
 	 * @param action {@code pause}, {@code resume}, {@code retry}, {@code dead-letter} or
 	 * {@code skip}; {@code retry-all} or {@code end-search}; or {@code skip-key},
-	 * {@code dead-letter-key} or {@code cancel-key}
+	 * {@code dead-letter-key}, {@code skip-failing-keys},
+	 * {@code dead-letter-failing-keys} or {@code cancel-key}
 	 * @param target the lane or partition to pause or resume, or the record to retry,
 	 * dead-letter or skip, or the first record of a key; none for the whole queue
 	 * @param duration after this time a pause ends by itself, such as {@code 15m}
@@ -220,7 +221,7 @@ public class QueuesEndpoint {
 		}
 		if (StringUtils.hasText(planId)) {
 			throw new InvalidParameterException("planId", planId,
-					List.of("omit it unless the action is skip-key or dead-letter-key"));
+					List.of("omit it unless the action skips or dead-letters keys"));
 		}
 		return this.commands.execute(queue, action, request, answer);
 	}

@@ -67,7 +67,7 @@ final class RecordWaits {
 		}
 		if (queue.records()
 			.stream()
-			.anyMatch((records) -> records.partition().equals(partition) && records.mayWaitBehindDeferred(offset))) {
+			.anyMatch((records) -> records.partition().equals(partition) && records.mayAwaitItsTurn(offset))) {
 			return "may wait in the log behind an earlier record of its key, while " + describeFirst(queue, partition);
 		}
 		return (queue.topics().sideTopics().areConfigured() ? "waits for its time in a side or schedule topic, or it "

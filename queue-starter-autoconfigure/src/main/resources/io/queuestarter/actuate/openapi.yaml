@@ -298,11 +298,11 @@ components:
       required: [action]
       additionalProperties: false
       properties:
-        action: { type: string, enum: [pause, resume, retry, dead-letter, skip, retry-all, end-search, skip-key, dead-letter-key, cancel-key], description: "`retry`, `dead-letter` and `skip` act on one record. `skip-key` and `dead-letter-key` only return a plan, unless `planId` is set" }
+        action: { type: string, enum: [pause, resume, retry, dead-letter, skip, retry-all, end-search, skip-key, dead-letter-key, skip-failing-keys, dead-letter-failing-keys, cancel-key], description: "`retry`, `dead-letter` and `skip` act on one record. `skip-key`, `dead-letter-key` and the two actions on all failing keys only return a plan, unless `planId` is set" }
         target: { type: string, description: "The lane or partition to pause or resume, a record such as `trips-0@1042`, the first unfinished record of a key, or the action to cancel. Omit it for the whole queue" }
         duration: { type: string, description: "Time after which a pause ends by itself, such as `15m`" }
         reason: { type: string, maxLength: 300, description: "For the audit trail; required except for `resume` and plans" }
-        planId: { type: string, description: "The plan that `skip-key` or `dead-letter-key` executes. It replaces the target" }
+        planId: { type: string, description: "The plan that an action on keys executes. It replaces the target" }
     LimitRequest:
       description: A new limit
       type: object
@@ -703,19 +703,20 @@ components:
       properties:
         carriedOut: { type: boolean, x-right: write, description: Whether each instance that it concerns has confirmed it }
         detail: { type: string, x-right: write, description: A sentence for the operator that explains the result }
-        plan: { anyOf: [{ $ref: '#/components/schemas/KeyPlan' }, { type: 'null' }], x-right: write, description: "What an action on a key would do or does, or null for any other command" }
+        plan: { anyOf: [{ $ref: '#/components/schemas/KeyPlan' }, { type: 'null' }], x-right: write, description: "What an action on keys would do or does, or null for any other command" }
     KeyPlan:
-      description: "The records that an action on a key covers"
+      description: "The records that an action on keys covers. In a plan for all failing keys, the fields that describe one key are null"
       x-java: KeyPlan
       type: object
-      required: [partition, key, keyEncoding, lane, firstOffset, lastOffset, records, estimated, planId, expiresAt]
+      required: [partition, key, keyEncoding, lane, firstOffset, lastOffset, keys, records, estimated, planId, expiresAt]
       properties:
-        partition: { type: string, x-right: write, description: "Name of the source partition" }
+        partition: { type: [string, 'null'], x-right: write, description: "Name of the source partition" }
         key: { type: [string, 'null'], x-right: payloads, description: "The whole key; null for the records without a key" }
         keyEncoding: { type: [string, 'null'], x-right: write, description: "`base64`, or null for text" }
-        lane: { type: string, x-right: write, description: "Lane of the records" }
-        firstOffset: { type: integer, format: int64, x-right: write, description: "Offset of the first record" }
-        lastOffset: { type: integer, format: int64, x-right: write, description: "Offset up to which the key's records are covered; later ones run" }
+        lane: { type: [string, 'null'], x-right: write, description: "Lane of the records" }
+        firstOffset: { type: [integer, 'null'], format: int64, x-right: write, description: "Offset of the first record" }
+        lastOffset: { type: [integer, 'null'], format: int64, x-right: write, description: "Offset up to which the key's records are covered; later ones run" }
+        keys: { type: integer, x-right: write, description: "Number of keys" }
         records: { type: integer, format: int64, x-right: write, description: "Number of unfinished records among them" }
         estimated: { type: boolean, x-right: write, description: "Whether that number may be wrong" }
         planId: { type: string, x-right: write, description: "Id with which the same action executes the plan" }
@@ -794,16 +795,19 @@ components:
         actions: { type: array, items: { type: string }, x-right: read, description: "The actions that would have an effect, with that record as the target. Those for the whole key take `target` instead" }
         target: { type: [string, 'null'], x-right: read, description: "Its first record in the source partition, or null if it has none there" }
     KeyAction:
-      description: "An action that skips or dead-letters the records of a key"
+      description: "An action that skips or dead-letters the records of a key, or of all failing keys"
       x-java: KeyList.KeyAction
       type: object
-      required: [target, skips, by, reason, done]
+      required: [target, skips, by, reason, done, running, keys, finishedKeys]
       properties:
-        target: { type: string, x-right: read, description: "Partition and offsets, such as `entries-1@15-44`" }
+        target: { type: string, x-right: read, description: "Partition and offsets, such as `entries-1@15-44`; or `failing-keys`" }
         skips: { type: boolean, x-right: read, description: "Whether the records are skipped, and not dead-lettered" }
         by: { type: string, x-right: read, description: "Who has started it" }
         reason: { type: string, x-right: read, description: "The reason that was given" }
-        done: { type: boolean, x-right: read, description: "Whether all its records have ended; it is then removed within seconds" }
+        done: { type: boolean, x-right: read, description: "Whether all its records have ended; it is then removed soon" }
+        running: { type: boolean, x-right: read, description: "Whether it continues; if it is neither running nor done, it was only partly carried out" }
+        keys: { type: integer, x-right: read, description: "Number of keys in its plan" }
+        finishedKeys: { type: integer, x-right: read, description: "How many of them have no covered record left" }
     TenantList:
       description: The largest tenants of a queue
       x-java: QueuesEndpoint.TenantList

@@ -136,7 +136,8 @@ class AccessWalkTests {
 		changes.add(command("skip-key", "planId", planId("skip-key", 3)));
 		changes.add(command("dead-letter-key", "planId", planId("dead-letter-key", 4)));
 		changes.add(command("cancel-key", "target", record(4) + "-5"));
-		Stream.of("retry-all", "end-search", "pause", "resume").forEach((action) -> changes.add(command(action)));
+		Stream.of("skip-failing-keys", "dead-letter-failing-keys", "retry-all", "end-search", "pause", "resume")
+			.forEach((action) -> changes.add(command(action)));
 		changes.add(post(QUEUE + "/rate", "value", "5", "reason", "INC-7"));
 		return changes;
 	}

@@ -21,6 +21,7 @@ import io.queuestarter.testkit.Checkout;
 import io.queuestarter.testkit.CompanyRig;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -78,6 +79,32 @@ class KeyPageTests extends BrowserVisits {
 				assertThat(event.getData()).containsEntry("target", this.service.name() + "-" + partition + "@0-29")
 					.containsEntry("records", 30L);
 			});
+		}
+	}
+
+	@Test
+	@Variant(of = "failingAndBusyAccounts")
+	void allFailingAccountsAreSkippedAtOnce() {
+		try (QueueApp first = ledger().start(); QueueApp second = ledger().start()) {
+			int partition = partitionOf(first, second);
+			send(partition, 15, (number) -> LOCKED);
+			send(1 - partition, 15, (number) -> LOCKED);
+
+			visit(second, "", null, (page) -> {
+				link(page, Charges.ID).click();
+				link(page, "Keys").click();
+				sees(page, "2 failing keys, with 30 records.");
+				look(page, "keys-all");
+				button(page, "Skip all failing keys").click();
+				sees(page, "Queue charges: 2 failing keys, with an estimated 30 records.");
+				look(page, "keys-all-plan");
+				page.getByLabel("Reason").fill("INC-7");
+				confirm(page, "Skip all failing keys");
+				sees(page, "Skipped 2 failing keys.");
+			});
+
+			assertThat(second.bean(Ledger.class).audited).singleElement()
+				.satisfies((event) -> assertThat(event.getData()).containsEntry("target", "failing-keys"));
 		}
 	}
 

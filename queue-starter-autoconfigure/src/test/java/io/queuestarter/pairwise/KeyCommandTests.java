@@ -2,6 +2,8 @@ package io.queuestarter.pairwise;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -175,6 +177,55 @@ class KeyCommandTests {
 		this.world.operator.command(Command.Action.RETRY, this.account.get(1));
 
 		assertThat(owner().commands.results().values()).containsExactly(OneTimeCommands.STILL_WAITS);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "SKIP,deferred", "DEAD_LETTER,deferred", "RETRY,deferred", "SKIP,dropped", "DEAD_LETTER,dropped" })
+	void nextOwnerCarriesOutACommandForARecordThatItHasNotReadYet(Command.Action action, String state) {
+		start(state);
+		Trip trip = this.account.get(state.equals("dropped") ? 99 : 0);
+		Instance former = owner();
+		Instance next = this.world.instances.get(1 - this.world.instances.indexOf(former));
+		this.world.leave(former);
+		for (int millis = 0; millis < 20_000 && next.queue.partitions()
+			.stream()
+			.noneMatch((view) -> view.partition().equals(trip.source())); millis++) {
+			this.world.run(1);
+		}
+
+		this.world.operator.command(action, trip);
+		this.world.run(10_000);
+
+		assertThat(next.commands.results().values()).containsExactly(1);
+		assertThat(trip.letter != null).isEqualTo(action == Command.Action.DEAD_LETTER);
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { true, false })
+	void sixtyActionsEndAndTheStoppedPartitionContinues(boolean skips) {
+		this.world = ordered().on(2, 1).start();
+		this.world.isWatched = false;
+		this.world.run(5_000);
+		List<Trip> all = this.world.send(36_000, (trip, number) -> {
+			trip.isPoison = number % 2 == 0;
+			trip.key = trip.isPoison ? "closed-" + (number / 2 % 120) : "open-" + number;
+		});
+		List<Trip> healthy = all.stream().filter((trip) -> !trip.isPoison).toList();
+		this.world.run(60_000);
+		assertThat(healthy).anyMatch((trip) -> trip.starts.isEmpty());
+		this.account = all.stream().filter((trip) -> trip.key.matches("closed-[1-5]?\\d")).toList();
+
+		this.account.stream()
+			.collect(Collectors.groupingBy((trip) -> trip.key, TreeMap::new, Collectors.toList()))
+			.values()
+			.forEach((trips) -> this.world.operator.endKey(skips, trips));
+		this.account.forEach((trip) -> trip.starts.clear());
+		this.world.leave(owner());
+		this.world.runUntil(300_000, () -> this.world.instances.get(0).commands.keyCommands().inForce().isEmpty());
+
+		assertThat(owner().commands.keyCommands().inForce()).isEmpty();
+		assertThat(healthy).allMatch((trip) -> trip.successes > 0);
+		assertThat(this.account).allMatch((trip) -> trip.starts.isEmpty() && (trip.letter == null) == skips);
 	}
 
 	private static Setup ordered() {

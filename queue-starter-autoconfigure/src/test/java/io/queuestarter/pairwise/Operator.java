@@ -5,12 +5,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.control.commands.KeyCommand;
 import io.queuestarter.internal.control.commands.LiveSetting;
 import io.queuestarter.internal.control.commands.RetryAll;
+import io.queuestarter.internal.engine.admission.KeyOutcome;
 
 /**
  * Gives commands, each through another instance, and remembers what should be in force.
@@ -83,10 +85,24 @@ final class Operator {
 			.orElseThrow()
 			.timestamp();
 		Instant now = this.world.now();
-		KeyCommand command = new KeyCommand(skips, first.source(), first.offset, last.offset, last.offset, timestamp,
-				now.toEpochMilli());
+		KeyCommand command = new KeyCommand(skips ? KeyOutcome.SKIP : KeyOutcome.DEAD_LETTER, first.source(),
+				first.offset, last.offset, last.offset, timestamp, now.toEpochMilli());
 		give(command.command(now, "operator", "test"));
 		return command;
+	}
+
+	/** Sends a request to an endpoint. The world runs whenever that waits. */
+	<T> T request(Instance receiver, Supplier<T> request) {
+		Runnable usual = receiver.clock.onSleep;
+		receiver.clock.onSleep = () -> {
+			Runnable waiting = receiver.clock.onSleep;
+			receiver.clock.onSleep = usual;
+			this.world.run(200);
+			receiver.clock.onSleep = waiting;
+		};
+		T answer = request.get();
+		receiver.clock.onSleep = usual;
+		return answer;
 	}
 
 	void retryAll() {

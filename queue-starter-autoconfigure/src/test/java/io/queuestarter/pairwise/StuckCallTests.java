@@ -10,7 +10,11 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 
+import io.queuestarter.internal.actuate.command.GroupCommands;
+import io.queuestarter.internal.actuate.command.QueueAudit;
+import io.queuestarter.internal.actuate.command.QueueCommands;
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.control.commands.OneTimeCommands;
@@ -236,6 +240,29 @@ class StuckCallTests {
 		}
 		assertThat(startsOfAccount()).containsExactly(0, 0, 1, 2);
 		assertThat(this.world.instances).allMatch((instance) -> instance.consumers == 1);
+	}
+
+	@Test
+	void skipThatEndsTheWaitOfAKeptPartitionIsAudited() {
+		start(ordered().withReports().on(2, 1), 4 * MINUTE);
+		this.world.isWatched = false;
+		this.world.run(1_000);
+		Instance former = owner();
+		List<Object> audited = new ArrayList<>();
+		List<WebEndpointResponse<?>> answers = new ArrayList<>();
+		QueueCommands endpoint = new QueueCommands(new QueueAudit(audited::add), new GroupCommands(former.reports));
+		// The consumer waits inside of a step of the world.
+		this.world.later(45_000,
+				() -> answers.add(this.world.operator.request(former, () -> endpoint.execute(former.queue, "skip",
+						new QueueCommands.Request("trips-0@0", null, "INC-7", "ann"), (result) -> result))));
+		this.account.get(0).command = Command.Action.SKIP;
+
+		this.world.leave(former);
+		this.world.run(MINUTE);
+
+		assertThat(answers).singleElement()
+			.satisfies((answer) -> assertThat(answer.getStatus()).as("%s", answer.getBody()).isIn(200, 202));
+		assertThat(audited).hasSize(1);
 	}
 
 	@Test

@@ -151,6 +151,10 @@ const KEY_ACTIONS = [
   ['skip-key', 'Skip the key', 'Skipped', 'They are not processed, and no dead letters are written.']
 ];
 
+/** Each row ends with the action on one key, which says whether this one is possible. */
+const FAILING_KEY_ACTIONS = KEY_ACTIONS.map(([action, label, done, effect]) =>
+  [action.replace('-key', '-failing-keys'), label.replace('the key', 'all failing keys'), done, effect, action]);
+
 /**
  * Shows the plan of an action on a key, and executes it.
  * @param {string} id
@@ -171,6 +175,34 @@ async function actOnKey(id, target, [action, label, done, effect]) {
     h('dl', { className: 'facts', id: 'key-plan' }, Object.entries(facts).map(([name, fact]) => h('div', {}, h('dt', {}, name), h('dd', { className: 'long' }, fact))))], label);
   return given ? command([id], { action, planId: plan.planId, ...given }, `${done} ${records}`) : '';
 }
+
+/**
+ * Shows the plan of an action on all failing keys, and executes it.
+ * @param {string} id
+ * @param {string[]} kind a row of FAILING_KEY_ACTIONS
+ */
+async function actOnFailingKeys(id, [action, label, done, effect]) {
+  say('Counting the failing keys on all instances ...');
+  /** @type {{ command: CommandResult }} */
+  const { command: { plan } } = await send(['queues', id], { action });
+  say('');
+  if (!plan?.keys) {
+    return 'No key fails at a record of a source topic.';
+  }
+  const keys = some(plan.keys, 'failing key');
+  const given = await ask([h('p', {}, h('strong', {}, `Queue ${id}: ${keys}, with an estimated ${some(plan.records, 'record')}. `), effect),
+    h('p', {}, 'This also covers their records that have not been read yet, which the estimate may leave out. Keys that begin to fail from now on are left alone. Records that are sent from now on run, after this gap.')], label);
+  return given ? command([id], { action, planId: plan.planId, ...given }, `${done} ${keys}`) : '';
+}
+
+/**
+ * The buttons for all failing keys of a queue.
+ * @param {string} id
+ * @param {KeyList} found
+ */
+export const failingKeyControls = (id, { keys, failing }) => may(id).control && failing > 1 && h('div', { className: 'buttons' },
+  FAILING_KEY_ACTIONS.filter((kind) => keys.some(({ actions }) => actions.includes(kind[4]))).map((kind) =>
+    h('button', { id: kind[0], className: kind[4] === 'skip-key' ? 'danger' : '', onclick: () => act(() => actOnFailingKeys(id, kind)) }, kind[1])));
 
 /**
  * The buttons for an unfinished record, and for the key that it is the first of.
@@ -199,12 +231,13 @@ export const freeKey = (id, target) => may(id).control && h('button', { id: 'fre
 
 /**
  * @param {string} id
- * @param {string} target the offsets of an action on a key
+ * @param {string} target the offsets of an action on a key, or `failing-keys`
+ * @param {boolean} running whether it continues; otherwise only its notice is removed
  */
-export const cancelKey = (id, target) => may(id).control && h('button', { id: 'cancel-key-' + target, onclick: () => act(async () => {
-  const given = await ask(`Stop the action on ${target}? The key's remaining records then run.`, 'Stop');
-  return given ? command([id], { action: 'cancel-key', target, ...given }, 'Stopped') : '';
-}) }, 'Stop');
+export const cancelKey = (id, target, running) => may(id).control && h('button', { id: 'cancel-key-' + target, onclick: () => act(async () => {
+  const given = await (running ? ask(`Stop the action on ${target}? The remaining records then run.`, 'Stop') : ask('Remove this notice?', 'Remove'));
+  return given ? command([id], { action: 'cancel-key', target, ...given }, running ? 'Stopped' : 'Removed') : '';
+}) }, running ? 'Stop' : 'Remove');
 
 /**
  * @param {string} id

@@ -1,7 +1,7 @@
 // The keys of an ordered queue that wait: those that fail, the deepest and the oldest.
 
 import { get } from './api.js';
-import { cancelKey, recordControls } from './controls.js';
+import { cancelKey, failingKeyControls, recordControls } from './controls.js';
 import { h, link, quiet, show, table } from './dom.js';
 import { describe, head, keyName, messageOf } from './parts.js';
 import { may } from './rights.js';
@@ -38,12 +38,24 @@ function row(id, key) {
  */
 const keyTable = (id, keys, none) => table('Keys', ['Key', 'State', '#Records', 'First record', 'Control'], keys.map((key) => row(id, key)), none);
 
+/** @param {KeyList['actions'][number]} action */
+function progressOf({ target, skips, by, reason, running, keys: planned, finishedKeys }) {
+  const ended = skips ? 'skipped' : 'dead-lettered';
+  if (target !== 'failing-keys') {
+    return h('p', {}, `The records of one key in ${target} are being ${ended}, by ${by}: ${reason}`);
+  }
+  const share = `${number(finishedKeys)} of ${some(planned, 'failing key')}`;
+  return running ? h('p', {}, `${share} have been ${ended} so far, by ${by}: ${reason}`)
+    : [h('p', { className: 'bad' }, `Only ${share} are known to be ${ended}, by ${by}: ${reason}`),
+      h('p', {}, 'The others have moved to another instance, or their offsets were reset, so their remaining records run. If they fail again, repeat the action.')];
+}
+
 /**
  * @param {string} id
  * @param {KeyList} found
  */
-const actionsOf = (id, { actions }) => actions.filter(({ done }) => !done).map(({ target, skips, by, reason }) => h('div', { className: 'panel' },
-  h('p', {}, `The records of one key in ${target} are being ${skips ? 'skipped' : 'dead-lettered'}, by ${by}: ${reason}`), cancelKey(id, target)));
+const actionsOf = (id, { actions }) => actions.filter(({ done }) => !done)
+  .map((action) => h('div', { className: 'panel' }, progressOf(action), cancelKey(id, action.target, action.running)));
 
 /**
  * @param {string} id
@@ -64,7 +76,7 @@ export const inTrouble = (found, held) => (found?.keys ?? [])
  * @param {KeyList} found
  * @param {Key[]} shown
  */
-export const troubledKeys = (id, found, shown) => [actionsOf(id, found), shown.length > 0 && [h('h2', {}, 'Keys that wait'), keyTable(id, shown),
+export const troubledKeys = (id, found, shown) => [actionsOf(id, found), shown.length > 0 && [h('h2', {}, 'Keys that wait'), failingKeyControls(id, found), keyTable(id, shown),
   found.keys.length > shown.length && quiet(h('a', { href: link('keys', id), id: 'more-keys' }, 'Show more keys'))]];
 
 /**
@@ -82,6 +94,6 @@ export function keys(id) {
     show(body, !found.complete && h('p', { className: 'bad' }, 'No instance reports on some partitions, so keys may be missing.'), actionsOf(id, found),
       found.keys.length > 0 && h('p', { id: 'key-counts' }, `${some(found.failing, 'failing key')}, with ${some(found.behindFailing, 'record')}. `, found.deferred > 0 && `${some(found.deferred, 'deferred key')}. `,
         'Listed are the ten that have failed longest, the ten deepest and the ten oldest.'),
-      keyTable(id, found.keys, 'No key fails, and none has had a backlog for a second.'));
+      failingKeyControls(id, found), keyTable(id, found.keys, 'No key fails, and none has had a backlog for a second.'));
   } };
 }

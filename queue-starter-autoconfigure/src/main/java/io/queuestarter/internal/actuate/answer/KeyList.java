@@ -3,8 +3,11 @@ package io.queuestarter.internal.actuate.answer;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
@@ -12,8 +15,10 @@ import io.queuestarter.internal.actuate.content.Excerpt;
 import io.queuestarter.internal.actuate.content.GroupContents;
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.control.commands.FailingKeysCommand;
 import io.queuestarter.internal.control.commands.KeyCommand;
 import io.queuestarter.internal.control.commands.KeyCommands;
+import io.queuestarter.internal.engine.admission.KeyOutcome;
 import io.queuestarter.internal.engine.consumer.snapshot.KeyFigures;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.view.report.status.KeyStatus;
@@ -39,6 +44,7 @@ public record KeyList(List<KeyDetail> keys, int failing, long behindFailing, int
 		Group group = contents.group();
 		Instant now = queue.time().brokerNow();
 		List<Keys> reported = group.fresh().stream().map((report) -> report.status().keys()).toList();
+		KeyCommands commands = QueueControl.of(queue).commands().keyCommands();
 		return new KeyList(
 				KeyFigures
 					.select(group.keys(), Group.OwnedKey::failingFor, (key) -> key.status().records(),
@@ -49,12 +55,10 @@ public record KeyList(List<KeyDetail> keys, int failing, long behindFailing, int
 				reported.stream().mapToInt(Keys::failing).sum(), reported.stream().mapToLong(Keys::behindFailing).sum(),
 				group.partitions().values().stream().mapToInt((owned) -> owned.status().deferredKeys()).sum(),
 				group.isComplete(),
-				QueueControl.of(queue)
-					.commands()
-					.keyCommands()
-					.inForce()
-					.stream()
-					.map((command) -> KeyAction.of(command, group))
+				Stream
+					.concat(Stream.ofNullable(commands.onFailingKeys())
+						.map((command) -> KeyAction.ofFailingKeys(command, group, now)),
+							commands.inForce().stream().map((command) -> KeyAction.of(command, group)))
 					.toList());
 	}
 
@@ -103,20 +107,50 @@ public record KeyList(List<KeyDetail> keys, int failing, long behindFailing, int
 	}
 
 	/**
-	 * An action that skips or dead-letters the records of a key.
+	 * An action that skips or dead-letters the records of a key, or of all failing keys.
 	 *
-	 * @param target partition and offsets, such as {@code entries-1@15-44}
+	 * @param target partition and offsets, such as {@code entries-1@15-44}; or
+	 * {@link #FAILING_KEYS}
 	 * @param skips whether the records are skipped, and not dead-lettered
 	 * @param by who has started it
 	 * @param reason the reason that was given
-	 * @param done whether all its records have ended; it is then removed within seconds
+	 * @param done whether all its records have ended; it is then removed soon
+	 * @param running whether it continues; if it is neither running nor done, it was only
+	 * partly carried out
+	 * @param keys number of keys in its plan
+	 * @param finishedKeys how many of them have no covered record left
 	 */
-	public record KeyAction(String target, boolean skips, String by, String reason, boolean done) {
+	public record KeyAction(String target, boolean skips, String by, String reason, boolean done, boolean running,
+			int keys, int finishedKeys) {
+
+		/** The target of the action on all failing keys. */
+		public static final String FAILING_KEYS = "failing-keys";
+
+		/** Time in which each instance reports on a new command. */
+		private static final Duration REPORTED_WITHIN = Duration.ofSeconds(15);
 
 		static KeyAction of(Command stored, Group group) {
-			KeyCommand command = Objects.requireNonNull(KeyCommand.of(stored));
-			return new KeyAction(command.range(), command.skips(), stored.by(), stored.reason(),
-					group.results(stored).contains(KeyCommands.DONE));
+			KeyCommand command = KeyCommand.required(stored);
+			boolean isDone = group.results(stored).contains(KeyCommands.DONE);
+			return new KeyAction(command.range(), command.outcome() == KeyOutcome.SKIP, stored.by(), stored.reason(),
+					isDone, !isDone, 1, isDone ? 1 : 0);
+		}
+
+		/** An instance reports its part while it works, and stores it at the end. */
+		public static KeyAction ofFailingKeys(Command stored, Group group, Instant now) {
+			FailingKeysCommand command = Objects.requireNonNull(FailingKeysCommand.of(stored));
+			Map<String, Integer> parts = new HashMap<>(command.finished());
+			group.fresh().forEach((report) -> report.status().commands().results().forEach((id, finished) -> {
+				if (id.startsWith(stored.id())) {
+					parts.putIfAbsent(id.substring(stored.id().length()), finished);
+				}
+			}));
+			int finished = parts.values().stream().mapToInt(Integer::intValue).sum();
+			boolean isDone = finished >= command.keys();
+			boolean isRunning = parts.size() > command.finished().size()
+					|| now.isBefore(stored.since().plus(REPORTED_WITHIN));
+			return new KeyAction(FAILING_KEYS, command.outcome() == KeyOutcome.SKIP, stored.by(), stored.reason(),
+					isDone, !isDone && isRunning, command.keys(), finished);
 		}
 
 	}

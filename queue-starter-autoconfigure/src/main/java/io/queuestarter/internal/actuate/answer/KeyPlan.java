@@ -5,7 +5,8 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records that an action on a key covers.
+ * The records that an action on keys covers. In a plan for all failing keys, the
+ * components that describe one key are {@code null}.
  *
  * @param partition name of the source partition
  * @param key the whole key, hidden and masked as usual; {@code null} for the records
@@ -14,12 +15,14 @@ import org.jspecify.annotations.Nullable;
  * @param lane lane of the records
  * @param firstOffset offset of the first record
  * @param lastOffset offset up to which the key's records are covered; later ones run
+ * @param keys number of keys
  * @param records number of unfinished records among them
  * @param estimated whether that number may be wrong
  * @param planId id with which the same action executes the plan
  * @param expiresAt when that id expires
  */
-public record KeyPlan(String partition, @Nullable String key, @Nullable String keyEncoding, String lane,
-		long firstOffset, long lastOffset, long records, boolean estimated, String planId, Instant expiresAt) {
+public record KeyPlan(@Nullable String partition, @Nullable String key, @Nullable String keyEncoding,
+		@Nullable String lane, @Nullable Long firstOffset, @Nullable Long lastOffset, int keys, long records,
+		boolean estimated, String planId, Instant expiresAt) {
 
 }

@@ -5,7 +5,6 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -17,6 +16,7 @@ import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.util.StringUtils;
 
 import io.queuestarter.internal.actuate.answer.CommandResult;
+import io.queuestarter.internal.actuate.answer.KeyList.KeyAction;
 import io.queuestarter.internal.actuate.answer.KeyPlan;
 import io.queuestarter.internal.actuate.answer.Problem;
 import io.queuestarter.internal.actuate.answer.RecordActions;
@@ -34,6 +34,7 @@ import io.queuestarter.internal.control.commands.Commands;
 import io.queuestarter.internal.control.commands.KeyCommand;
 import io.queuestarter.internal.control.commands.KeyCommands;
 import io.queuestarter.internal.control.jobs.model.PlanEnds;
+import io.queuestarter.internal.engine.admission.KeyOutcome;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.view.report.Reports;
@@ -60,7 +61,11 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 	private static final String CANCEL = "cancel-key";
 
 	/** The values of the parameter {@code action} that concern a key. */
-	public static final List<String> NAMES = List.of(SKIP, DEAD_LETTER, CANCEL);
+	public static final List<String> NAMES = List.of(SKIP, DEAD_LETTER, FailingKeyActions.SKIP,
+			FailingKeyActions.DEAD_LETTER, CANCEL);
+
+	/** More could fill the store, so that it has no room for the action on all keys. */
+	private static final int MAX_IN_FORCE = 200;
 
 	/**
 	 * Plans, executes or cancels an action.
@@ -71,8 +76,10 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 		if (StringUtils.hasText(request.duration())) {
 			throw new InvalidParameterException("duration", request.duration(), List.of("omit it for action " + name));
 		}
+		FailingKeyActions onAll = new FailingKeyActions(this.audit, this.reports);
 		if (name.equals(CANCEL)) {
-			return new WebEndpointResponse<>(answer.apply(cancel(queue, request)));
+			return new WebEndpointResponse<>(answer.apply(request.targetOrEmpty().equals(KeyAction.FAILING_KEYS)
+					? onAll.cancel(queue, request) : cancel(queue, request)));
 		}
 		if (!RecordActions.isByKey(queue)) {
 			return Problem
@@ -88,8 +95,15 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 						"Act on single records, with the action skip or dead-letter.")
 				.response();
 		}
+		if (name.equals(FailingKeyActions.SKIP) || name.equals(FailingKeyActions.DEAD_LETTER)) {
+			return onAll.execute(queue, outcomeOf(name), planId, request, answer);
+		}
 		return StringUtils.hasText(planId) ? start(queue, name, planId, request, contents, answer)
 				: plan(queue, name, request.targetOrEmpty(), contents, answer);
+	}
+
+	private static KeyOutcome outcomeOf(String name) {
+		return name.startsWith(KeyOutcome.SKIP.id()) ? KeyOutcome.SKIP : KeyOutcome.DEAD_LETTER;
 	}
 
 	private WebEndpointResponse<?> plan(Queue queue, String name, String target, ContentView contents,
@@ -129,12 +143,11 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 		KeyScan scan = this.browser.lend(ReadAccess.of(queue), (scanner) -> KeyScan.run(queue, first,
 				(reported != null) ? reported.firstOffset() : offset, reported, scanner, timeout));
 		PlanId id = new PlanId(queue.id(), queue.time().brokerNow().plus(PlanId.VALIDITY),
-				Map.of("command", scan.command(name.equals(SKIP)).text(), "records", Long.toString(scan.records()),
+				Map.of("command", scan.command(outcomeOf(name)).text(), "records", Long.toString(scan.records()),
 						"estimated", Boolean.toString(scan.isEstimate())),
 				new PlanEnds(Map.of(), Map.of()));
-		return new WebEndpointResponse<>(answer.apply(new CommandResult(false,
-				"This is only a plan. To execute it, send the action again with planId and reason.",
-				describe(queue, id, scan.command(name.equals(SKIP)), first, contents))));
+		return new WebEndpointResponse<>(answer.apply(new CommandResult(false, FailingKeyActions.ONLY_A_PLAN,
+				describe(queue, id, scan.command(outcomeOf(name)), first, contents))));
 	}
 
 	private @Nullable ConsumerRecord<byte[], byte[]> read(Queue queue, TopicPartition partition, long offset) {
@@ -211,7 +224,7 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 		Excerpt key = ShownRecord.keyOf(sample, contents.untruncated());
 		return new KeyPlan(command.partition().toString(), key.text(), key.encoding(),
 				queue.settings().lanes().rules().of(sample.headers()).lane(), command.firstOffset(),
-				command.lastOffset(),
+				command.lastOffset(), 1,
 				ValueParser.tryParse(id.parameters().getOrDefault("records", ""), Long.class).orElse(0L),
 				Boolean.parseBoolean(id.parameters().get("estimated")), id.text(), id.expires());
 	}
@@ -226,7 +239,7 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 		PlanId id = PlanId.parse(planId);
 		KeyCommand command = (id != null) ? KeyCommand.parse(id.parameters().getOrDefault("command", "")) : null;
 		if (id == null || command == null || !id.queue().equals(queue.id()) || id.expires().isBefore(now)
-				|| command.skips() != name.equals(SKIP) || !queue.topics().consumes(command.partition().topic())) {
+				|| command.outcome() != outcomeOf(name) || !queue.topics().consumes(command.partition().topic())) {
 			return unknownPlan("'planId' is no plan for this action and queue, is incomplete or has expired.");
 		}
 		Command stored = command.command(now, request.by(), request.requiredReason());
@@ -242,8 +255,8 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 			return conflict.response();
 		}
 		KeyPlan plan = describe(queue, id, command, sample, contents);
-		Runnable event = () -> this.audit.publishKeyAction(
-				command.skips() ? "QUEUE_KEY_SKIPPED" : "QUEUE_KEY_DEAD_LETTERED", queue.id(), plan, stored);
+		Runnable event = () -> this.audit.publishKeyAction("QUEUE_KEY_" + stored.action().past(), queue.id(), plan,
+				stored);
 		Group asked = QueueCommands.auditedIfUnconfirmed(() -> new GroupCommands(this.reports).askOne(queue, stored),
 				event);
 		if (asked.results(stored).contains(KeyCommands.NOT_FIRST)) {
@@ -281,25 +294,31 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 	 */
 	private @Nullable Problem conflict(Queue queue, KeyCommand command, ConsumerRecord<byte[], byte[]> sample) {
 		QueueControl.of(queue).commands().refresh();
-		for (Command stored : QueueControl.of(queue).commands().keyCommands().inForce()) {
-			KeyCommand other = Objects.requireNonNull(KeyCommand.of(stored));
+		List<Command> inForce = QueueControl.of(queue).commands().keyCommands().inForce();
+		if (inForce.size() >= MAX_IN_FORCE) {
+			return Problem.of("queue/key-action-running", "Another action is running", 409,
+					inForce.size() + " actions on single keys are in force; nothing was done.",
+					"Use the action " + FailingKeyActions.DEAD_LETTER + " or " + FailingKeyActions.SKIP
+							+ ", or wait until they end.");
+		}
+		for (Command stored : inForce) {
+			KeyCommand other = KeyCommand.required(stored);
 			boolean overlaps = other.partition().equals(command.partition())
 					&& other.firstOffset() <= command.lastOffset() && command.firstOffset() <= other.lastOffset()
-					&& other.skips() != command.skips();
+					&& other.outcome() != command.outcome();
 			if (overlaps && !this.reports.of(queue).results(stored).contains(KeyCommands.DONE)
 					&& Stream.ofNullable(read(queue, other.partition(), other.sampleOffset()))
 						.anyMatch((record) -> Arrays.equals(record.key(), sample.key()))) {
 				return Problem.of("queue/key-action-running", "Another action is running", 409,
-						"The records of this key in " + other.range() + " are being "
-								+ (other.skips() ? "skipped" : "dead-lettered") + ", by " + stored.by()
-								+ "; nothing was done.",
+						"The records of this key in " + other.range() + " are being " + other.outcome().pastTense()
+								+ ", by " + stored.by() + "; nothing was done.",
 						"Wait until that ends, or stop it with the action cancel-key.");
 			}
 		}
 		return null;
 	}
 
-	private static WebEndpointResponse<?> unknownPlan(String detail) {
+	static WebEndpointResponse<?> unknownPlan(String detail) {
 		return Problem
 			.of("queue/unknown-plan", "No such plan", 404, detail,
 					"Send the action with a target and without planId, to get a new plan. It is valid for 10 minutes.")
@@ -323,18 +342,22 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 		String reason = request.requiredReason();
 		QueueCommands.audited(() -> commands.end(command.target()), () -> this.audit
 			.publishCommand("QUEUE_KEY_CANCELLED", queue.id(), command.range(), request.by(), reason, null));
-		Group group = this.reports.await(queue, (current) -> hasEnded(current, command));
-		return (hasEnded(group, command) && group.isComplete())
-				? new CommandResult(true, "The key's remaining records run.")
+		return awaitEnd(this.reports, queue, command.target());
+	}
+
+	/** Waits until no instance reports on a cancelled action. */
+	static CommandResult awaitEnd(Reports reports, Queue queue, String target) {
+		Group group = reports.await(queue, (current) -> hasEnded(current, target));
+		return (hasEnded(group, target) && group.isComplete()) ? new CommandResult(true, "The remaining records run.")
 				: new CommandResult(false, "It is stored, and instances follow within seconds. "
 						+ GroupCommands.explainMissingAnswer(group));
 	}
 
-	private static boolean hasEnded(Group group, KeyCommand command) {
+	private static boolean hasEnded(Group group, String target) {
 		return group.fresh()
 			.stream()
 			.flatMap((report) -> report.status().commands().results().keySet().stream())
-			.noneMatch((id) -> Command.targetOf(id).equals(command.target()));
+			.noneMatch((id) -> Command.targetOf(id).startsWith(target));
 	}
 
 }

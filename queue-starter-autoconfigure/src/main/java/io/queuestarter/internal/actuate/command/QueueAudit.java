@@ -8,6 +8,7 @@ import org.springframework.boot.actuate.audit.AuditEvent;
 import org.springframework.boot.actuate.audit.listener.AuditApplicationEvent;
 import org.springframework.context.ApplicationEventPublisher;
 
+import io.queuestarter.internal.actuate.answer.KeyList;
 import io.queuestarter.internal.actuate.answer.KeyPlan;
 import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.internal.control.commands.Command;
@@ -93,7 +94,10 @@ public final class QueueAudit implements JobListener {
 	void publishKeyAction(String type, String queue, KeyPlan plan, Command command) {
 		Map<String, @Nullable Object> data = new LinkedHashMap<>();
 		data.put("queue", queue);
-		data.put("target", plan.partition() + "@" + plan.firstOffset() + "-" + plan.lastOffset());
+		data.put("target",
+				(plan.partition() != null) ? plan.partition() + "@" + plan.firstOffset() + "-" + plan.lastOffset()
+						: KeyList.KeyAction.FAILING_KEYS);
+		data.put("keys", plan.keys());
 		data.put("records", plan.records());
 		data.put("estimated", plan.estimated());
 		data.put("reason", command.reason());

@@ -147,12 +147,22 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 		}
 		Runnable event = () -> this.audit.publishCommand("QUEUE_" + command.action().past(), queue.id(),
 				command.target(), command.by(), command.reason(), null);
-		Group asked = auditedIfUnconfirmed(() -> this.groupCommands.askOne(queue, command), event);
+		auditedIfUnconfirmed(() -> this.groupCommands.askOne(queue, command), event);
+		Group asked = awaitEffect(queue, command);
 		List<Integer> results = asked.results(command);
 		if (results.contains(OneTimeCommands.STILL_WAITS)) {
 			QueueControl.of(queue).commands().end(command.target());
 			return new WebEndpointResponse<>(answer.apply(new CommandResult(false,
 					"The retry has no effect, because the record waits for something else, such as an earlier record or call of its key or partition, a free slot, or the end of a pause or outage.")));
+		}
+		if (results.contains(OneTimeCommands.WAIT_ENDED) && !results.contains(1)) {
+			event.run();
+			return new WebEndpointResponse<>(
+					answer.apply(new CommandResult(false,
+							"The wait for the call has ended, and the partition goes to its next owner. " + (results
+								.contains(0) ? "That owner has finished the record before it could skip it."
+										: "The command is stored for a minute, so that this owner skips the record."))),
+					results.contains(0) ? 200 : 202);
 		}
 		if (!results.isEmpty() && !results.contains(1)) {
 			// Remove the command, or the next owner of the partition would try it again.
@@ -168,6 +178,17 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 						(asked.problem() != null) ? 200 : 202)
 				: new WebEndpointResponse<>(
 						answer.apply(new CommandResult(true, "The instance that has the record has carried it out.")));
+	}
+
+	/**
+	 * The first answer may not be the one that counts. During a rebalance, the next owner
+	 * can find the record finished before the former owner reports that it has acted.
+	 */
+	private Group awaitEffect(Queue queue, Command command) {
+		return this.groupCommands.reports()
+			.await(queue, (group) -> group.results(command).isEmpty() || group.results(command).contains(1)
+					|| group.results(command).contains(OneTimeCommands.STILL_WAITS)
+					|| (group.results(command).contains(0) && group.results(command).size() == group.fresh().size()));
 	}
 
 	static void audited(Runnable command, Runnable event) {
@@ -328,7 +349,7 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 	/** Whether the queue reads a partition, here or on another instance. */
 	private static boolean reads(Queue queue, TopicPartition partition) {
 		return queue.topics().consumes(partition.topic()) || queue.topics().sidePartitions().containsKey(partition)
-				|| queue.records().stream().anyMatch((records) -> records.partition().equals(partition));
+				|| queue.recordsOf(partition) != null;
 	}
 
 	/**
@@ -347,14 +368,16 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 		if (command.action() == Action.SKIP && hasStuckCall(queue, command, partition)) {
 			return null;
 		}
-		for (OpenRecords records : queue.records()) {
-			if (records.partition().equals(partition)) {
-				if (records.mayWaitBehindDeferred(command.offset())) {
-					return behindDeferredKey(command);
-				}
-				return (records.find(command.offset()) != null) ? null : noSuchRecord(command,
-						"It is finished, has left this partition, or was not read yet." + MOVED_HINT);
+		OpenRecords records = queue.recordsOf(partition);
+		if (records != null && !records.isRevoked()) {
+			long offset = command.offset();
+			if (records.mayAwaitItsTurn(offset)) {
+				return awaitsItsTurn(command);
 			}
+			boolean isMissing = records.find(offset) == null
+					&& (records.isFinished(offset) || !records.hasRead(offset));
+			return isMissing ? noSuchRecord(command,
+					"It is finished, has left this partition, or was not read yet." + MOVED_HINT) : null;
 		}
 		// This instance does not have the partition, so use the end offset, the owner's
 		// report and the commit.
@@ -379,7 +402,7 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 					.records()
 					.stream()
 					.anyMatch((record) -> record.offset() == command.offset() && record.waitsBehindDeferred())) {
-			return behindDeferredKey(command);
+			return awaitsItsTurn(command);
 		}
 		OffsetAndMetadata commit = queue.cluster().groups().commits(queue.group()).get(partition);
 		return (commit != null && command.offset() < commit.offset())
@@ -404,11 +427,11 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 				"Queue '" + queue.id() + "' writes no dead letters.", hint);
 	}
 
-	private static Problem behindDeferredKey(Command command) {
+	private static Problem awaitsItsTurn(Command command) {
 		return Problem.of("queue/no-such-record", "No such record", 404,
 				"Record " + command.target()
-						+ " is finished, was not read yet, or waits behind the first record of a deferred key.",
-				"Of a deferred key, only the first record can be skipped, retried or dead-lettered. For all of them, use the action skip-key or dead-letter-key.");
+						+ " is finished, was not read yet, or waits behind the first record of its key.",
+				"If the backlog of a key waits in Kafka, only its first record can be skipped, retried or dead-lettered. For all of them, use the action skip-key or dead-letter-key.");
 	}
 
 	private static Problem noSuchRecord(Command command, String hint) {

@@ -8,6 +8,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.log.Text;
+import io.queuestarter.internal.engine.admission.KeyOutcome;
 
 /**
  * A command of an operator to a queue, on all its instances. Pauses and limits stay in
@@ -128,7 +129,13 @@ public record Command(Action action, String target, Instant since, @Nullable Ins
 		END_SEARCH("ended"),
 
 		/** Ends the retry delays of all records. */
-		RETRY_ALL("ended");
+		RETRY_ALL("ended"),
+
+		/** Skips the records of one key, or of all failing keys. */
+		SKIP_KEY("skipped"),
+
+		/** Dead-letters the records of one key, or of all failing keys. */
+		DEAD_LETTER_KEY("dead-lettered");
 
 		private final String pastTense;
 
@@ -144,6 +151,15 @@ public record Command(Action action, String target, Instant since, @Nullable Ins
 		/** Whether its target is one record. */
 		public boolean isForRecord() {
 			return this == RETRY || this == DEAD_LETTER || this == SKIP;
+		}
+
+		public static Action of(KeyOutcome outcome) {
+			return (outcome == KeyOutcome.SKIP) ? SKIP_KEY : DEAD_LETTER_KEY;
+		}
+
+		/** What it does with the records of keys, or null for any other action. */
+		@Nullable KeyOutcome keyOutcome() {
+			return (this == SKIP_KEY) ? KeyOutcome.SKIP : (this == DEAD_LETTER_KEY) ? KeyOutcome.DEAD_LETTER : null;
 		}
 
 		/** Name in requests. */

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -20,6 +21,8 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.admission.KeyOutcome;
 
 /**
  * The metadata of one commit that stores commands of operators, and its text format.
@@ -49,6 +52,8 @@ import org.jspecify.annotations.Nullable;
  * Actions other than a pause and those for one record are "wrapped": they are written as
  * a RETRY whose target names no record, but holds the real action, value and target. An
  * instance reports an unknown action as unreadable, so the format keeps these disguises.
+ * An action on keys is a CANCEL_JOB, whose value begins with the outcome. Many commands
+ * for single keys have a shorter form, which PackedKeyCommands describes.
  */
 record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<String, Long> writers,
 		List<Command> commands, List<String> unreadable) {
@@ -76,6 +81,9 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 	 * their minimum.
 	 */
 	private static final int PAUSE_LENGTH = 140;
+
+	/** Up to this many commands for single keys keep the form that all versions read. */
+	private static final int MAX_UNPACKED_KEYS = 12;
 
 	private static final String ELLIPSIS = "...";
 
@@ -121,7 +129,7 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 			else if (command != null) {
 				commands.add(command);
 			}
-			else {
+			else if (!commands.addAll(PackedKeyCommands.read(line))) {
 				unreadable.add(line);
 			}
 		}
@@ -158,6 +166,15 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 		if (line.action() != Command.Action.RETRY || parts.length != 3) {
 			return null;
 		}
+		boolean isForKeys = parts[2].startsWith(FailingKeysCommand.TARGET) || KeyCommand.partitionOf(parts[2]) != null;
+		for (KeyOutcome outcome : KeyOutcome.values()) {
+			if (isForKeys && parts[0].equals(Command.Action.CANCEL_JOB.name())
+					&& parts[1].startsWith(outcome.id() + "_")) {
+				String value = parts[1].substring(outcome.id().length() + 1);
+				return new Command(Command.Action.of(outcome), parts[2], line.since(), line.until(), line.by(),
+						line.reason(), value.isEmpty() ? null : value);
+			}
+		}
 		Command.Action action = parts[0].equals(Command.Action.CANCEL_JOB.name())
 				? STORED_AS_CANCEL_JOB.getOrDefault(parts[2], Command.Action.CANCEL_JOB)
 				: Command.Action.valueOf(parts[0]);
@@ -187,8 +204,14 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 		if (this.source != null) {
 			lines.add(headingLine(SOURCE, this.source.topic(), this.source.identity() + " ".repeat(padding)));
 		}
+		List<Command> ofKeys = this.commands.stream().filter(PackedKeyCommands::canHold).toList();
+		List<Command> packed = (ofKeys.size() > MAX_UNPACKED_KEYS) ? ofKeys : List.of();
 		lines.addAll(this.commands);
-		return Stream.concat(lines.stream().map(CommandMetadata::write), this.unreadable.stream())
+		lines.removeAll(packed);
+		return Stream
+			.of(lines.stream().map(CommandMetadata::write), PackedKeyCommands.write(packed).stream(),
+					this.unreadable.stream())
+			.flatMap(Function.identity())
 			.collect(Collectors.joining("\n"));
 	}
 
@@ -198,9 +221,11 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 
 	private static String write(Command command) {
 		if (isWrapped(command)) {
-			Command.Action action = !STORED_AS_CANCEL_JOB.containsValue(command.action()) ? command.action()
-					: Command.Action.CANCEL_JOB;
-			String target = action + " " + Objects.toString(command.value(), "") + " " + command.target();
+			KeyOutcome outcome = command.action().keyOutcome();
+			Command.Action action = (outcome != null || STORED_AS_CANCEL_JOB.containsValue(command.action()))
+					? Command.Action.CANCEL_JOB : command.action();
+			String target = action + " " + ((outcome != null) ? outcome.id() + "_" : "")
+					+ Objects.toString(command.value(), "") + " " + command.target();
 			return write(new Command(Command.Action.RETRY, target, command.since(), command.until(), command.by(),
 					command.reason()));
 		}

@@ -413,7 +413,7 @@ public final class CommandStore {
 		if (!fits) {
 			throw new QueueException("Too many commands for queue '" + this.commandPartitions.queue()
 					+ "': they exceed the broker's offset.metadata.max.bytes. "
-					+ "End a limit or a pause, or try again in a minute", null);
+					+ "End a limit, a pause or an action on a key, or try again in a minute", null);
 		}
 	}
 

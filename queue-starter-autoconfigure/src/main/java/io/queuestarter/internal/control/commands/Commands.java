@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -212,6 +213,23 @@ public final class Commands {
 	}
 
 	/**
+	 * Changes a command, unless it was ended or replaced meanwhile.
+	 * @throws QueueException if the broker did not accept the change
+	 */
+	void amend(Command command, UnaryOperator<Command> change) {
+		synchronized (this.store) {
+			if (this.known.stream().anyMatch((last) -> last.isSame(command) && !change.apply(last).equals(last))) {
+				this.store.read();
+				this.store.commands()
+					.stream()
+					.filter(command::isSame)
+					.forEach((stored) -> this.store.change(stored.target(), List.of(change.apply(stored))));
+				applyStored();
+			}
+		}
+	}
+
+	/**
 	 * Stores a change, and reads it back after a moment, because another instance may
 	 * have overwritten it. If a slower instance overwrites it even later, the next
 	 * {@link #refresh()} repairs that.
@@ -361,10 +379,7 @@ public final class Commands {
 	 */
 	private Map<TopicPartition, Long> ownEnds() {
 		return (this.isIdle.getAsBoolean() || !this.isReadable) ? Map.of()
-				: this.store.commits()
-					.ends((partition) -> this.queue.records()
-						.stream()
-						.anyMatch((records) -> records.partition().equals(partition)));
+				: this.store.commits().ends((partition) -> this.queue.recordsOf(partition) != null);
 	}
 
 	private void advance(Map<TopicPartition, Long> ends) {

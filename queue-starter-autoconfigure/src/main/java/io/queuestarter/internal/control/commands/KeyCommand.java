@@ -2,6 +2,8 @@ package io.queuestarter.internal.control.commands;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -11,42 +13,46 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
+import io.queuestarter.internal.engine.admission.KeyOutcome;
 
 /**
  * A command to skip or dead-letter the records of one key. It does not hold the key,
  * which may be secret or long, but the offset of a <em>sample</em>: a record from which
  * each instance reads key and lane. The sample is the last record that the plan has
  * found, so retention and compaction delete it no earlier than the others.
- * <p>
- * It is stored as a command to cancel a job, with a target that no job has.
  *
- * @param skips whether the records are skipped, and not dead-lettered
  * @param sampleTimestamp tells the sample from a later record with the same offset
- * @param latestMillis see {@link KeyDirective}
+ * @param latestMillis the latest timestamp of a covered record, and the latest time for
+ * which it may be scheduled
  */
-public record KeyCommand(boolean skips, TopicPartition partition, long firstOffset, long lastOffset, long sampleOffset,
-		long sampleTimestamp, long latestMillis) {
+public record KeyCommand(KeyOutcome outcome, TopicPartition partition, long firstOffset, long lastOffset,
+		long sampleOffset, long sampleTimestamp, long latestMillis) {
 
 	/**
 	 * Enough to dead-letter millions of records. The owner removes it when it is done.
 	 */
-	private static final Duration LIFETIME = Duration.ofDays(1);
-
-	private static final String SKIP = "skip";
+	static final Duration LIFETIME = Duration.ofDays(1);
 
 	private static final Pattern TEXT = Pattern.compile(
 			"/key/([\\w.-]+)-(\\d{1,9})@(\\d{1,18})-(\\d{1,18})/(skip|dead-letter)_(\\d{1,18})_(-?\\d{1,19})_(\\d{1,19})");
 
 	/** Returns null for any other command. */
 	public static @Nullable KeyCommand of(Command command) {
-		return parse(command.target() + command.value());
+		KeyOutcome outcome = command.action().keyOutcome();
+		return (outcome != null) ? parse(command.target() + outcome.id() + "_" + command.value()) : null;
+	}
+
+	/** For a command that is known to be one. */
+	public static KeyCommand required(Command command) {
+		return Objects.requireNonNull(of(command));
 	}
 
 	/** Returns null unless the text is the result of {@link #text()}. */
 	public static @Nullable KeyCommand parse(String text) {
 		Matcher parts = TEXT.matcher(text);
 		try {
-			return !parts.matches() ? null : new KeyCommand(parts.group(5).equals(SKIP),
+			return !parts.matches() ? null : new KeyCommand(
+					parts.group(5).equals(KeyOutcome.SKIP.id()) ? KeyOutcome.SKIP : KeyOutcome.DEAD_LETTER,
 					new TopicPartition(parts.group(1), Integer.parseInt(parts.group(2))),
 					Long.parseLong(parts.group(3)), Long.parseLong(parts.group(4)), Long.parseLong(parts.group(6)),
 					Long.parseLong(parts.group(7)), Long.parseLong(parts.group(8)));
@@ -61,8 +67,9 @@ public record KeyCommand(boolean skips, TopicPartition partition, long firstOffs
 		return target.matches("/key/[^/@]+@[^/]+/") ? Command.partitionOf(target.split("[/@]", -1)[2]) : null;
 	}
 
+	/** The text for the id of a plan. */
 	public String text() {
-		return target() + value();
+		return target() + this.outcome.id() + "_" + value();
 	}
 
 	/** The offsets for operators, such as {@code entries-1@15-44}. */
@@ -75,12 +82,12 @@ public record KeyCommand(boolean skips, TopicPartition partition, long firstOffs
 	}
 
 	private String value() {
-		return (this.skips ? SKIP : "dead-letter") + "_" + this.sampleOffset + "_" + this.sampleTimestamp + "_"
-				+ this.latestMillis;
+		return this.sampleOffset + "_" + this.sampleTimestamp + "_" + this.latestMillis;
 	}
 
 	public Command command(Instant now, String by, String reason) {
-		return new Command(Command.Action.CANCEL_JOB, target(), now, now.plus(LIFETIME), by, reason, value());
+		Instant since = now.truncatedTo(ChronoUnit.MILLIS);
+		return new Command(Command.Action.of(this.outcome), target(), since, since.plus(LIFETIME), by, reason, value());
 	}
 
 	/**
@@ -94,8 +101,8 @@ public record KeyCommand(boolean skips, TopicPartition partition, long firstOffs
 
 	/** The text for the log and for dead letters. */
 	String describe(Command stored) {
-		return Text.oneLine("records of one key in " + range() + (this.skips ? " skipped" : " dead-lettered") + " by "
-				+ stored.by() + ": " + stored.reason());
+		return Text.oneLine("records of one key in " + range() + " " + this.outcome.pastTense() + " by " + stored.by()
+				+ ": " + stored.reason());
 	}
 
 }

@@ -3,12 +3,9 @@ package io.queuestarter.internal.control.commands;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,14 +26,10 @@ import io.queuestarter.internal.base.thread.RecurringTask;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.ReadAccess;
 import io.queuestarter.internal.engine.admission.KeyDirective;
-import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
-import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
-import io.queuestarter.internal.engine.deferred.DeferredBacklog;
-import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.admission.KeyOutcome;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
-import io.queuestarter.internal.engine.delivery.DeliveryState;
-import io.queuestarter.internal.engine.delivery.Digests;
 import io.queuestarter.internal.engine.journal.OperatorAction;
+import io.queuestarter.internal.engine.queue.KeyEnding;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
@@ -44,9 +37,8 @@ import io.queuestarter.internal.engine.queue.Queue;
  * its engine a directive, so that a new owner runs no covered record. Until an instance
  * knows the key, it pauses the partition.
  * <p>
- * The engine ends a covered record when that gets a slot. This class ends those that get
- * none: the first, which may run or wait for a retry, and all during a pause. Afterwards
- * the owner removes the command. <em>Thread-safe</em>; one thread calls
+ * The owner removes a command when its {@link KeyEnding} is done. The action on all
+ * failing keys shares the background task. <em>Thread-safe</em>; one thread calls
  * {@link #proceed()}.
  */
 public final class KeyCommands {
@@ -87,6 +79,11 @@ public final class KeyCommands {
 
 	private final RecurringTask task;
 
+	private final FailingKeys failingKeys;
+
+	/** Volatile; the stored action on all failing keys, or null. */
+	private volatile @Nullable Command onFailingKeys;
+
 	/** Volatile; the commands in force, by id. */
 	private volatile Map<String, Run> runs = Map.of();
 
@@ -96,6 +93,7 @@ public final class KeyCommands {
 	KeyCommands(Queue queue, Commands commands) {
 		this.queue = queue;
 		this.commands = commands;
+		this.failingKeys = new FailingKeys(queue, commands);
 		this.task = new RecurringTask(this::proceed, queue::isClosed);
 	}
 
@@ -103,7 +101,12 @@ public final class KeyCommands {
 		return this.task;
 	}
 
-	/** The stored commands that are in force. */
+	/** The stored action on all failing keys, which may have ended; or null. */
+	public @Nullable Command onFailingKeys() {
+		return this.onFailingKeys;
+	}
+
+	/** The stored commands for single keys that are in force. */
 	public List<Command> inForce() {
 		return this.runs.values().stream().map((run) -> run.stored).toList();
 	}
@@ -127,9 +130,17 @@ public final class KeyCommands {
 			this.resetUnread.removeAll(reset);
 		}
 		Map<String, Run> next = new LinkedHashMap<>();
-		for (Command command : stored) {
-			KeyCommand parsed = (command.action() == Command.Action.CANCEL_JOB) ? KeyCommand.of(command) : null;
-			if (parsed != null && !command.isOver(now)) {
+		List<Command> inForce = stored.stream().filter((command) -> !command.isOver(now)).toList();
+		this.onFailingKeys = inForce.stream()
+			.filter((command) -> FailingKeysCommand.of(command) != null)
+			.findAny()
+			.orElse(null);
+		if (this.failingKeys.follow(inForce, reset, now)) {
+			this.task.wake();
+		}
+		for (Command command : inForce) {
+			KeyCommand parsed = KeyCommand.of(command);
+			if (parsed != null) {
 				next.put(command.id(), Objects.requireNonNullElseGet(this.runs.get(command.id()),
 						() -> new Run(command, parsed, this.queue.time().nanoTime())));
 			}
@@ -144,13 +155,21 @@ public final class KeyCommands {
 		}
 	}
 
-	/** The newest first, which decides if two operators act on a key at once. */
+	/**
+	 * The first that covers a record decides. Among the commands for single keys, that is
+	 * the newest. The action on all failing keys never skips what such a command saves as
+	 * dead letters, nor the other way round.
+	 */
 	List<KeyDirective> directives() {
-		return this.runs.values()
+		Stream<KeyDirective> ofSingleKeys = this.runs.values()
 			.stream()
 			.filter((run) -> !run.isReset)
 			.sorted(Comparator.comparing((Run run) -> run.stored.since()).reversed())
-			.flatMap((run) -> Stream.ofNullable(run.directive))
+			.flatMap((run) -> Stream.ofNullable(run.ending))
+			.map(KeyEnding::directive);
+		List<KeyDirective> ofAll = this.failingKeys.directives().toList();
+		boolean goFirst = !ofAll.isEmpty() && ofAll.get(0).outcome() == KeyOutcome.DEAD_LETTER;
+		return (goFirst ? Stream.concat(ofAll.stream(), ofSingleKeys) : Stream.concat(ofSingleKeys, ofAll.stream()))
 			.toList();
 	}
 
@@ -166,26 +185,38 @@ public final class KeyCommands {
 	Map<String, Integer> results() {
 		Map<String, Integer> results = new LinkedHashMap<>();
 		this.runs.forEach((id, run) -> Stream.ofNullable(run.result).forEach((result) -> results.put(id, result)));
+		this.failingKeys.addResults(results);
 		return results;
 	}
 
 	/** Returns the time until the next call. Waits for the broker. */
 	private Duration proceed() {
 		readKeys();
-		Duration pause = UNTIL_WOKEN;
-		for (Run run : this.runs.values()) {
+		Collection<Run> current = this.runs.values();
+		KeyEnding.proceed(this.queue,
+				current.stream()
+					.filter((run) -> !run.isReset)
+					.flatMap((run) -> Stream.ofNullable(run.ending))
+					.toList());
+		Duration commitTime = COMMIT_TIME
+			.plus(this.queue.settings().properties().ledger().commitInterval().multipliedBy(2));
+		for (Run run : current) {
 			if (run.isReset) {
 				LOGGER.warn("Queue '{}' drops a command, because the offsets of its partition were reset: {}",
 						this.queue.id(), run.command.describe(run.stored));
 				this.commands.end(run.stored.target());
 			}
 			else if (run.isRead) {
-				proceed(run);
+				setResult(run, resultOf(run));
+				removeIfOver(run, commitTime);
 			}
-			Duration idle = Duration.ofNanos(this.queue.time().nanoTime() - run.progressNanos);
-			pause = Collections.min(List.of(pause, MAX_PAUSE, MIN_PAUSE.plus(idle.dividedBy(2))));
 		}
-		return pause;
+		return Stream
+			.concat(current.stream().map(Run::progressNanos), Stream.ofNullable(this.failingKeys.proceed(commitTime)))
+			.map((nanos) -> Duration.ofNanos(this.queue.time().nanoTime() - nanos))
+			.map((idle) -> Collections.min(List.of(MAX_PAUSE, MIN_PAUSE.plus(idle.dividedBy(2)))))
+			.min(Comparator.naturalOrder())
+			.orElse(UNTIL_WOKEN);
 	}
 
 	private void readKeys() {
@@ -217,13 +248,15 @@ public final class KeyCommands {
 			ConsumerRecord<byte[], byte[]> sample = command.readSample(scanner, READ_TIMEOUT);
 			if (sample != null) {
 				KeyDirective directive = new KeyDirective(command.partition(),
+						DeliveryOrder.keyOf(command.partition(), sample.key()),
 						(sample.key() != null) ? ByteBuffer.wrap(sample.key()) : null,
 						this.queue.settings().lanes().rules().of(sample.headers()).lane(), command.firstOffset(),
-						command.lastOffset(), command.latestMillis(), command.skips(),
+						command.lastOffset(), command.latestMillis(), command.latestMillis(), command.outcome(),
 						new OperatorAction(run.stored.since(), run.stored.by(), run.stored.reason(), null, null),
 						command.describe(run.stored));
-				run.isRefused = hasEarlierRecord(run, directive);
-				run.directive = run.isRefused ? null : directive;
+				KeyEnding ending = new KeyEnding(directive, this.queue.time().nanoTime());
+				run.isRefused = mustRefuse(run, ending);
+				run.ending = run.isRefused ? null : ending;
 			}
 		}
 		run.isRead = true;
@@ -235,96 +268,37 @@ public final class KeyCommands {
 	 * take effect at a time that nobody expects. A later owner does not ask, because it
 	 * may repeat earlier records.
 	 */
-	private boolean hasEarlierRecord(Run run, KeyDirective directive) {
-		return this.queue.time().brokerNow().isBefore(run.stored.since().plus(NEW_FOR)) && this.queue.records()
-			.stream()
-			.filter((records) -> records.partition().equals(directive.partition()))
-			.anyMatch((records) -> unfinished(records, directive).stream()
-				.limit(1)
-				.anyMatch((first) -> first.offset() < directive.firstOffset()));
+	private boolean mustRefuse(Run run, KeyEnding ending) {
+		return this.queue.time().brokerNow().isBefore(run.stored.since().plus(NEW_FOR))
+				&& ending.hasEarlierRecord(this.queue);
 	}
 
-	private void proceed(Run run) {
-		TopicPartition partition = run.command.partition();
-		// The view first, because the records are then at least as new.
-		PartitionView view = this.queue.partitions()
-			.stream()
-			.filter((each) -> each.partition().equals(partition))
-			.findAny()
-			.orElse(null);
-		OpenRecords records = this.queue.records()
-			.stream()
-			.filter((each) -> each.partition().equals(partition))
-			.findAny()
-			.orElse(null);
-		KeyDirective directive = run.directive;
-		if (view == null || records == null) {
-			run.next.clear();
-			setResult(run, null);
-			return;
+	private @Nullable Integer resultOf(Run run) {
+		KeyEnding ending = run.ending;
+		if (ending == null) {
+			boolean isOwner = this.queue.recordsOf(run.command.partition()) != null;
+			return !isOwner ? null : run.isRefused ? NOT_FIRST : KEY_UNKNOWN;
 		}
-		if (directive == null) {
-			setResult(run, run.isRefused ? NOT_FIRST : KEY_UNKNOWN);
-		}
-		else {
-			boolean isPolled = view.isPolled(directive.lastOffset()) || (view.end() >= 0 && view.unfinished() == 0);
-			setResult(run, (endRecords(run, directive, records) && isPolled) ? DONE : BEGUN);
-		}
-		Duration wait = COMMIT_TIME.plus(this.queue.settings().properties().ledger().commitInterval().multipliedBy(2));
-		if (!Objects.equals(run.result, BEGUN) && view.commit().failingSince() == null
-				&& this.queue.time().nanoTime() - run.progressNanos >= wait.toNanos()) {
+		return switch (ending.state()) {
+			case ELSEWHERE -> null;
+			case BEGUN -> BEGUN;
+			case DONE -> DONE;
+		};
+	}
+
+	private void removeIfOver(Run run, Duration commitTime) {
+		if (!Objects.equals(run.result, BEGUN) && run.result != null
+				&& this.queue.time().nanoTime() - run.progressNanos() >= commitTime.toNanos()
+				&& this.queue.partitions()
+					.stream()
+					.anyMatch((view) -> view.partition().equals(run.command.partition())
+							&& view.commit().failingSince() == null)) {
 			// A new command may have the same target.
 			this.commands.refresh();
 			if (this.runs.containsValue(run)) {
 				this.commands.end(run.stored.target());
 			}
 		}
-	}
-
-	/**
-	 * Ends the key's records in the order of their offsets, as far as that needs no wait.
-	 * @return whether none is left, in memory or deferred
-	 */
-	private boolean endRecords(Run run, KeyDirective directive, OpenRecords records) {
-		byte[] key = directive.keyBytes();
-		if (run.next.isEmpty()) {
-			DeferredBacklog deferred = records.deferredBacklog(Digests.ofKey(key));
-			boolean isInLog = deferred != null && deferred.from() <= directive.lastOffset();
-			run.next.addAll(unfinished(records, directive));
-			if (run.next.isEmpty()) {
-				return !isInLog && Objects.equals(deferred, records.deferredBacklog(Digests.ofKey(key)));
-			}
-		}
-		for (Delivery first = run.next.peek(); first != null; first = run.next.peek()) {
-			if (first.state() == DeliveryState.RELEASED) {
-				// The record has returned to the log, so later ones must not overtake it.
-				run.next.clear();
-				break;
-			}
-			if (!first.isEnded() && !first.isWithFormerOwner()) {
-				this.queue.engines().get(first.context().index()).keyDirectives().endIfCovered(first);
-			}
-			if (!first.isEnded() || first.state() == DeliveryState.RELEASED) {
-				break;
-			}
-			run.next.remove();
-			run.progressNanos = this.queue.time().nanoTime();
-		}
-		return false;
-	}
-
-	/** The due records that may have the key, also those before the first offset. */
-	private static List<Delivery> unfinished(OpenRecords records, KeyDirective directive) {
-		Object orderKey = DeliveryOrder.keyOf(directive.partition(), directive.keyBytes());
-		List<Delivery> found = new ArrayList<>();
-		records.forEach((delivery) -> {
-			if (directive.isInReach(delivery) && delivery.context().isServed() && !delivery.awaitsSchedule()
-					&& orderKey.equals(delivery.orderKey())) {
-				found.add(delivery);
-			}
-		});
-		found.sort(Comparator.comparingLong(Delivery::offset));
-		return found;
 	}
 
 	private void setResult(Run run, @Nullable Integer result) {
@@ -338,7 +312,7 @@ public final class KeyCommands {
 									? ". Nothing is done, because an earlier record of the key is unfinished" : "");
 		}
 		run.result = result;
-		run.progressNanos = this.queue.time().nanoTime();
+		run.changedNanos = this.queue.time().nanoTime();
 		this.commands.changed();
 	}
 
@@ -349,13 +323,10 @@ public final class KeyCommands {
 
 		private final KeyCommand command;
 
-		/** The records that end next. */
-		private final Deque<Delivery> next = new ArrayDeque<>();
-
 		/** Volatile; null until the sample is read, and if it is deleted. */
-		private volatile @Nullable KeyDirective directive;
+		private volatile @Nullable KeyEnding ending;
 
-		/** Volatile; set after the directive. */
+		/** Volatile; set after the ending. */
 		private volatile boolean isRead;
 
 		/** Volatile; null unless this instance owns the partition. */
@@ -366,12 +337,17 @@ public final class KeyCommands {
 
 		private boolean isRefused;
 
-		private long progressNanos;
+		private long changedNanos;
 
 		Run(Command stored, KeyCommand command, long nowNanos) {
 			this.stored = stored;
 			this.command = command;
-			this.progressNanos = nowNanos;
+			this.changedNanos = nowNanos;
+		}
+
+		long progressNanos() {
+			KeyEnding current = this.ending;
+			return (current != null) ? Math.max(this.changedNanos, current.progressNanos()) : this.changedNanos;
 		}
 
 	}

@@ -1,8 +1,8 @@
 package io.queuestarter.internal.control.commands;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
@@ -31,6 +31,12 @@ public final class OneTimeCommands {
 
 	/** The result of a retry of a record that must keep waiting, as for its key. */
 	public static final int STILL_WAITS = -1;
+
+	/**
+	 * The result of a skip that has ended the wait for a call whose record goes to the
+	 * next owner. That owner must still skip it, and may be this instance.
+	 */
+	public static final int WAIT_ENDED = 2;
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(OneTimeCommands.class);
 
@@ -70,8 +76,10 @@ public final class OneTimeCommands {
 	void carryOutNew(List<Command> commands) {
 		this.results.keySet().retainAll(commands.stream().map(Command::id).toList());
 		for (Command command : commands) {
-			Integer result = this.results.containsKey(command.id()) ? null : carryOut(command);
-			if (result != null) {
+			Integer before = this.results.get(command.id());
+			boolean isOpen = before == null || (command.action() == Command.Action.SKIP && before == WAIT_ENDED);
+			Integer result = isOpen ? carryOut(command) : null;
+			if (result != null && (before == null || result == 1)) {
 				this.results.put(command.id(), result);
 				if (result > 0 && (command.action().isForRecord() || command.action() == Command.Action.GIVE_UP
 						|| command.action() == Command.Action.END_SEARCH
@@ -99,44 +107,38 @@ public final class OneTimeCommands {
 			case PAUSE_JOB, RESUME_JOB, CANCEL_JOB -> this.jobHandler.apply(command);
 			case END_SEARCH -> this.queue.endCrashSearches();
 			case RETRY_ALL -> this.retryAll.start(command);
-			case PAUSE, LIMIT -> null;
+			case PAUSE, LIMIT, SKIP_KEY, DEAD_LETTER_KEY -> null;
 		};
 	}
 
 	/**
 	 * Carries out a command for one record.
 	 * @return 1 if it was carried out, 0 if the record is already settled,
-	 * {@link #STILL_WAITS}, or {@code
-	 * null} to try again later: a new owner may not have polled the record yet, a record
-	 * cannot be changed while its copy is being written, and a deferred key can only
-	 * finish its first record
+	 * {@link #STILL_WAITS}, {@link #WAIT_ENDED}, or {@code null} to try again later: the
+	 * record may be in the log or wait for its turn, and it cannot be changed while its
+	 * copy is being written
 	 */
 	private @Nullable Integer onRecord(Command command) {
 		TopicPartition partition = Command.partitionOf(command.target());
-		List<OpenRecords> ledgers = this.queue.records()
-			.stream()
-			.filter((records) -> records.partition().equals(partition))
-			.toList();
-		boolean isPolled = this.queue.partitions()
-			.stream()
-			.anyMatch((view) -> view.partition().equals(partition) && view.isPolled(command.offset()));
-		if (command.action() == Command.Action.SKIP && partition != null
-				&& freeKeyOfEnded(partition, command.offset())) {
-			return 1;
-		}
-		if (ledgers.stream().anyMatch((records) -> records.mayWaitBehindDeferred(command.offset()))) {
+		if (partition == null) {
 			return null;
 		}
-		List<Delivery> found = new ArrayList<>();
-		ledgers.forEach((records) -> records.forEach((delivery) -> {
-			if (delivery.offset() == command.offset()) {
-				found.add(delivery);
-			}
-		}));
-		if (found.isEmpty()) {
-			return (isPolled && !ledgers.isEmpty()) ? 0 : null;
+		Delivery ended = (command.action() == Command.Action.SKIP) ? freeKeyOfEnded(partition, command.offset()) : null;
+		if (ended != null && ended.state() != DeliveryState.RELEASED) {
+			return 1;
 		}
-		Delivery delivery = found.get(0);
+		Integer result = onRecord(command, this.queue.recordsOf(partition));
+		return (ended != null && !Objects.equals(result, 1)) ? Integer.valueOf(WAIT_ENDED) : result;
+	}
+
+	private @Nullable Integer onRecord(Command command, @Nullable OpenRecords records) {
+		if (records == null || records.mayAwaitItsTurn(command.offset())) {
+			return null;
+		}
+		Delivery delivery = records.find(command.offset());
+		if (delivery == null) {
+			return records.isFinished(command.offset()) ? 0 : null;
+		}
 		if (command.action() == Command.Action.RETRY
 				&& this.queue.interventionsFor(delivery).mustKeepWaiting(delivery)) {
 			return STILL_WAITS;
@@ -147,17 +149,17 @@ public final class OneTimeCommands {
 	/**
 	 * Frees the key of a stuck handler whose record has ended, for example as a dead
 	 * letter.
-	 * @return whether that is all; a released record must still be skipped by its owner
+	 * @return that record, or {@code null} if there is none
 	 */
-	private boolean freeKeyOfEnded(TopicPartition partition, long offset) {
+	private @Nullable Delivery freeKeyOfEnded(TopicPartition partition, long offset) {
 		for (LaneEngine engine : this.queue.engines()) {
 			Delivery ended = engine.stuckHandlers().endedRecordAt(partition, offset).orElse(null);
 			if (ended != null) {
 				engine.stuckHandlers().freeKeyOf(ended);
-				return ended.state() != DeliveryState.RELEASED;
+				return ended;
 			}
 		}
-		return false;
+		return null;
 	}
 
 	/**

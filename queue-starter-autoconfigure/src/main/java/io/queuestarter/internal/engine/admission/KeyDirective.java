@@ -17,26 +17,25 @@ import io.queuestarter.internal.engine.journal.OperatorAction;
  * offsets of a source partition. Copies in other topics are never covered, so a dead
  * letter can be merged at once.
  *
- * @param key the bytes of the key, or {@code null} for the records without one
+ * @param orderKey the key by which the queue orders the records
+ * @param exactKey the bytes that a covered key must also have, because a long key is
+ * ordered by its digest; or {@code null}
  * @param lane the lane, because the same key has its own order in each
- * @param latestMillis the latest timestamp of a covered record, and the latest time for
- * which it may be scheduled. It spares new records that get the same offsets after a
- * truncation
- * @param skips whether the records are skipped, and not dead-lettered
+ * @param latestMillis the latest timestamp of a covered record. It spares new records
+ * that get the same offsets after a truncation
+ * @param dueMillis the latest time for which a covered record may be scheduled
  * @param action who has ordered it, and why
  * @param why the text for dead letters and cancelled attempts
  */
-public record KeyDirective(TopicPartition partition, @Nullable ByteBuffer key, String lane, long firstOffset,
-		long lastOffset, long latestMillis, boolean skips, OperatorAction action, String why) {
+public record KeyDirective(TopicPartition partition, Object orderKey, @Nullable ByteBuffer exactKey, String lane,
+		long firstOffset, long lastOffset, long latestMillis, long dueMillis, KeyOutcome outcome, OperatorAction action,
+		String why) {
 
-	/** Whether it applies to a record. Keys are compared byte by byte. */
+	/** Whether it applies to a record that has its order key. */
 	boolean covers(Delivery delivery, ConsumerRecord<byte[], byte[]> record, TimeSource time) {
-		return isInReach(delivery) && delivery.offset() >= this.firstOffset && Arrays.equals(keyBytes(), record.key())
-				&& record.timestamp() <= this.latestMillis && Schedule.dueMillis(record, time) <= this.latestMillis;
-	}
-
-	public byte @Nullable [] keyBytes() {
-		return (this.key != null) ? this.key.array() : null;
+		return isInReach(delivery) && delivery.offset() >= this.firstOffset
+				&& (this.exactKey == null || Arrays.equals(this.exactKey.array(), record.key()))
+				&& record.timestamp() <= this.latestMillis && Schedule.dueMillis(record, time) <= this.dueMillis;
 	}
 
 	/** Whether a record is in its partition and lane, and not beyond its last offset. */

@@ -1,12 +1,16 @@
 package io.queuestarter.internal.engine.admission;
 
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.copies.Destination;
 import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.RecordHolder;
 import io.queuestarter.internal.engine.delivery.StartRequest;
@@ -32,8 +36,8 @@ public final class KeyDirectives implements RecordHolder {
 
 	private final TimeSource time;
 
-	/** Volatile; those of all lanes. */
-	private volatile List<KeyDirective> inForce = List.of();
+	/** Volatile; those of all lanes, by their order key. */
+	private volatile Map<Object, List<KeyDirective>> inForce = Map.of();
 
 	public KeyDirectives(RecordInterventions interventions, Routes routes, ParkedRecords parkedRecords,
 			RecordJournal journal, TimeSource time) {
@@ -44,15 +48,14 @@ public final class KeyDirectives implements RecordHolder {
 		this.time = time;
 	}
 
+	/** Sets the directives. The first that covers a record decides. */
 	public void set(List<KeyDirective> directives) {
-		this.inForce = directives;
+		this.inForce = directives.stream().collect(Collectors.groupingBy(KeyDirective::orderKey));
 	}
 
 	@Override
 	public boolean admitOrPark(StartRequest request) {
-		if (this.inForce.isEmpty()
-				|| this.inForce.stream()
-					.noneMatch((directive) -> directive.covers(request.delivery(), request.record(), this.time))
+		if (this.inForce.isEmpty() || covering(request.delivery(), request.record()) == null
 				|| !endIfCovered(request.delivery())) {
 			return true;
 		}
@@ -76,12 +79,19 @@ public final class KeyDirectives implements RecordHolder {
 			}
 			return true;
 		}
-		for (KeyDirective directive : this.inForce) {
-			if (directive.covers(delivery, record, this.time)) {
-				return directive.skips() ? skip(delivery, directive) : deadLetter(delivery, directive);
-			}
-		}
-		return false;
+		KeyDirective directive = covering(delivery, record);
+		return directive != null && switch (directive.outcome()) {
+			case SKIP -> skip(delivery, directive);
+			case DEAD_LETTER -> deadLetter(delivery, directive);
+		};
+	}
+
+	private @Nullable KeyDirective covering(Delivery delivery, ConsumerRecord<byte[], byte[]> record) {
+		return this.inForce.getOrDefault(DeliveryOrder.keyOf(delivery.source(), record.key()), List.of())
+			.stream()
+			.filter((directive) -> directive.covers(delivery, record, this.time))
+			.findFirst()
+			.orElse(null);
 	}
 
 	private boolean skip(Delivery delivery, KeyDirective directive) {

@@ -87,7 +87,12 @@ public final class DeliveryOrder implements TaskOrder<Delivery> {
 	 * dropped.
 	 */
 	public static long digestOf(Delivery delivery) {
-		return Digests.ofKey(((RecordKey) Objects.requireNonNull(delivery.orderKey())).key);
+		return digestOfKey(Objects.requireNonNull(delivery.orderKey()));
+	}
+
+	/** The digest of a result of {@link #keyOf(TopicPartition, byte[])}. */
+	public static long digestOfKey(Object orderKey) {
+		return Digests.ofKey(((RecordKey) orderKey).key);
 	}
 
 	/** Creates the key by which a record is ordered. An empty key is not the null key. */

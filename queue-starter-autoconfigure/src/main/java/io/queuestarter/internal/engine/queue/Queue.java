@@ -425,6 +425,11 @@ public final class Queue {
 		return this.consumers.records();
 	}
 
+	/** Those of one partition, or null unless this instance has it. */
+	public @Nullable OpenRecords recordsOf(TopicPartition partition) {
+		return records().stream().filter((records) -> records.partition().equals(partition)).findAny().orElse(null);
+	}
+
 	/**
 	 * Bytes of unsettled records, over all partitions.
 	 */

@@ -107,7 +107,7 @@ final class PartitionCheck {
 	private static String reasonOf(DeferralObstacle refusal) {
 		return switch (refusal) {
 			case TOO_MANY_KEYS ->
-				"there are more than the 64 that a partition can defer, or than a lowered offset.metadata.max.bytes has room for. The partition continues as they finish. If they share a provider, give it its own queue and group";
+				"there are more than the 64 that a partition can defer, or than a lowered offset.metadata.max.bytes has room for. The partition continues as they finish, or after the action dead-letter-failing-keys or skip-failing-keys. If they share a provider, give it its own queue and group";
 			case FINISHED_OUT_OF_TURN ->
 				"a later record of one was skipped or dead-lettered before its turn. Deferring the key would run that record. Finish, skip or dead-letter the earlier records of the key";
 			case SCHEDULED_RECORDS ->

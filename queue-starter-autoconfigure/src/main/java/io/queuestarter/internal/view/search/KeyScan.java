@@ -16,6 +16,7 @@ import io.queuestarter.internal.control.browse.scan.Scan;
 import io.queuestarter.internal.control.browse.scan.ScanDecision;
 import io.queuestarter.internal.control.browse.scan.StoppedBy;
 import io.queuestarter.internal.control.commands.KeyCommand;
+import io.queuestarter.internal.engine.admission.KeyOutcome;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.queue.Queue;
@@ -111,9 +112,10 @@ public final class KeyScan {
 	}
 
 	/** The command for these records. */
-	public KeyCommand command(boolean skips) {
-		return new KeyCommand(skips, partition(), this.firstOffset, Math.max(this.last.offset(), this.unreachedEnd - 1),
-				this.last.offset(), this.last.timestamp(), this.latestMillis);
+	public KeyCommand command(KeyOutcome outcome) {
+		return new KeyCommand(outcome, partition(), this.firstOffset,
+				Math.max(this.last.offset(), this.unreachedEnd - 1), this.last.offset(), this.last.timestamp(),
+				this.latestMillis);
 	}
 
 	/** The owner's count goes first, because it leaves out records that were skipped. */

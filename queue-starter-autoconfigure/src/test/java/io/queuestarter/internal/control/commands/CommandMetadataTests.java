@@ -3,11 +3,14 @@ package io.queuestarter.internal.control.commands;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 
+import io.queuestarter.internal.engine.admission.KeyOutcome;
 import io.queuestarter.testkit.Fuzz;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -49,6 +52,34 @@ class CommandMetadataTests {
 		});
 	}
 
+	@Test
+	void hundredKeyCommandsFitIntoOneCommitAndLookLikeNoPause() {
+		Instant now = Instant.parse("2026-01-01T00:00:00.123456Z");
+		List<Command> commands = IntStream.range(0, 100)
+			.mapToObj((key) -> new KeyCommand(KeyOutcome.SKIP, new TopicPartition("pause", 3), 5_000_000 + key,
+					9_000_000 - key, 9_000_000 - key, now.toEpochMilli() - 900L * key, now.toEpochMilli() + 900L * key)
+				.command(now.plusSeconds(key), "ann", "PAUSED accounts"))
+			.toList();
+
+		String text = CommandMetadata.EMPTY.with(commands).signed("billing", "writer", 1).text(false);
+
+		assertThat(text).hasSizeLessThan(3_000);
+		assertThat(read(text).commands()).isEqualTo(commands);
+		assertThat(text.lines().skip(1)).singleElement().asString().doesNotContainIgnoringCase("pause");
+		assertThat(read(text + ".1").unreadable()).hasSize(1);
+	}
+
+	@Test
+	void keyCommandIsStoredAsTheCancellationOfAnUnknownJob() {
+		Command command = new KeyCommand(KeyOutcome.DEAD_LETTER, new TopicPartition("trips", 1), 15, 44, 44, 7, 8)
+			.command(Instant.EPOCH, "ann", "why");
+
+		String text = CommandMetadata.EMPTY.with(List.of(command)).signed("billing", "writer", 1).text(false);
+
+		assertThat(text).contains("RETRY CANCEL_JOB+dead-letter_44_7_8+%2Fkey%2Ftrips-1%4015-44%2F ");
+		assertThat(read(text).commands()).containsExactly(command);
+	}
+
 	private static CommandMetadata metadata(Fuzz fuzz) {
 		List<Command> commands = Stream.generate(() -> command(fuzz)).limit(fuzz.random().nextInt(4)).toList();
 		return CommandMetadata.EMPTY.forSource(new CommandMetadata.Source("trips", "id"))
@@ -63,6 +94,7 @@ class CommandMetadataTests {
 			case LIMIT -> "/rate";
 			case END_SEARCH -> Command.SEARCH;
 			case RETRY_ALL -> Command.RETRY_DELAYS;
+			case SKIP_KEY, DEAD_LETTER_KEY -> FailingKeysCommand.PLAN;
 			default -> fuzz.text();
 		};
 		Instant since = Instant.parse("2026-01-01T00:00:00Z").plusMillis(fuzz.number());

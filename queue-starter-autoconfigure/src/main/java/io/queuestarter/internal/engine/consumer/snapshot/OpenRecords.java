@@ -2,7 +2,9 @@ package io.queuestarter.internal.engine.consumer.snapshot;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -15,6 +17,7 @@ import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.deferred.DeferredBacklog;
 import io.queuestarter.internal.engine.deferred.DeferredKeys;
 import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
@@ -41,12 +44,16 @@ public final class OpenRecords {
 	 */
 	private final PartitionRange last;
 
+	/** The offset after the last polled record at that time. */
+	private final long next;
+
 	private final TimeSource time;
 
 	OpenRecords(PartitionRanges ranges, TimeSource time) {
 		this.ranges = ranges;
 		this.unread = ranges.unread();
 		this.last = ranges.last();
+		this.next = this.last.ledger().next();
 		this.time = time;
 	}
 
@@ -78,15 +85,66 @@ public final class OpenRecords {
 	}
 
 	/**
-	 * Whether a record of a deferred key waits for an earlier one, or may do so in the
-	 * log.
+	 * Whether a record cannot end yet, because it waits behind the first record of a
+	 * deferred key, or may do so in the log.
 	 */
-	public boolean mayWaitBehindDeferred(long offset) {
+	public boolean mayAwaitItsTurn(long offset) {
 		if (offset < deferredFrom() || this.ranges.backlogs().beginsAt(offset)) {
 			return false;
 		}
 		Delivery delivery = find(offset);
 		return delivery == null || delivery.isDeferred();
+	}
+
+	/**
+	 * Whether a record is certainly finished. A record that is not in memory may instead
+	 * wait in the log, or be on its way to another owner.
+	 */
+	public boolean isFinished(long offset) {
+		if (!hasRead(offset) || offset >= deferredFrom()) {
+			return false;
+		}
+		List<Delivery> found = new ArrayList<>(1);
+		forEach((delivery) -> {
+			if (delivery.offset() == offset) {
+				found.add(delivery);
+			}
+		});
+		// Asked again, because the record may have returned to the log meanwhile.
+		return found.isEmpty() && hasRead(offset) && offset < deferredFrom();
+	}
+
+	/** Whether an offset was polled, and the partition has not given it up since. */
+	public boolean hasRead(long offset) {
+		return offset < this.next && !this.unread.contains(offset) && !hasJumped() && !isRevoked();
+	}
+
+	/** Whether the partition goes, or has gone, to another owner. */
+	public boolean isRevoked() {
+		return this.ranges.isRevoked();
+	}
+
+	/** Whether records of a key up to an offset may wait in the log. */
+	public boolean hasBacklog(Object orderKey, long lastOffset) {
+		DeferredBacklog backlog = (deferredFrom() <= lastOffset) ? deferredBacklog(DeliveryOrder.digestOfKey(orderKey))
+				: null;
+		return backlog != null && backlog.from() <= lastOffset;
+	}
+
+	/**
+	 * The failing record of each key that has one here; none in a side partition. Asking
+	 * for a delay is no failure.
+	 */
+	public Collection<Delivery> failingKeys() {
+		Map<List<Object>, Delivery> failing = new LinkedHashMap<>();
+		forEach((delivery) -> {
+			Object key = (delivery.hasFailed() && !delivery.waitedFor(WaitReason.RETRY_AFTER) && !delivery.isEnded()
+					&& delivery.source().equals(partition())) ? delivery.orderKey() : null;
+			if (key != null) {
+				failing.putIfAbsent(List.of(delivery.context().lane(), key), delivery);
+			}
+		});
+		return failing.values();
 	}
 
 	/** The backlog of a key if that is deferred, or null. */

@@ -1,0 +1,180 @@
+package io.queuestarter.pairwise;
+
+import java.util.ArrayList;
+import java.util.List;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.actuate.audit.AuditEvent;
+import org.springframework.boot.actuate.audit.listener.AuditApplicationEvent;
+import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
+
+import io.queuestarter.internal.actuate.answer.CommandResult;
+import io.queuestarter.internal.actuate.answer.KeyList.KeyAction;
+import io.queuestarter.internal.actuate.answer.KeyPlan;
+import io.queuestarter.internal.actuate.command.KeyActions;
+import io.queuestarter.internal.actuate.command.QueueAudit;
+import io.queuestarter.internal.actuate.command.QueueCommands;
+import io.queuestarter.internal.control.commands.Command;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/** An operator skips or dead-letters all failing keys of a queue with one action. */
+@ExtendWith(Quiet.class)
+class FailingKeysActionTests {
+
+	private static final String SKIP = "skip-failing-keys";
+
+	private static final String DEAD_LETTER = "dead-letter-failing-keys";
+
+	private final List<AuditEvent> audited = new ArrayList<>();
+
+	private World world;
+
+	private List<Trip> failing;
+
+	private List<Trip> healthy;
+
+	@ParameterizedTest
+	@CsvSource({ SKIP + ",1000,60000", DEAD_LETTER + ",1000,8000", DEAD_LETTER + ",20,1000" })
+	void allFailingKeysEndAndThePartitionsContinue(String action, int keys, int records) {
+		start(keys, records, keys == 20);
+		assertThat(this.healthy.stream().anyMatch((trip) -> trip.starts.isEmpty())).isEqualTo(records > 50_000);
+
+		KeyPlan plan = plan(action);
+		execute(action, plan);
+		this.world.runUntil(120_000, () -> progress().done());
+		this.world.run(15_000);
+
+		assertThat(plan.keys()).isEqualTo(keys);
+		assertThat(this.healthy).allMatch((trip) -> trip.successes == 1);
+		assertThat(this.failing.stream().skip(keys)).allMatch((trip) -> trip.starts.isEmpty());
+		assertThat(this.failing).allMatch((trip) -> (trip.letter == null) == action.equals(SKIP));
+		assertThat(progress().done()).isTrue();
+		assertThat(this.world.kafka.lag()).isZero();
+		assertThat(this.audited).singleElement()
+			.satisfies((event) -> assertThat(event.getData()).containsEntry("keys", keys));
+		this.world.run(90_000);
+		assertThat(progress()).isNull();
+	}
+
+	@Test
+	void sparesKeysThatFailedOrRecoveredAfterThePlanAndLaterRecords() {
+		start(4, 80, false);
+		KeyPlan plan = plan(SKIP);
+		List<Trip> recovered = this.failing.stream().filter((trip) -> trip.key.equals("closed-0")).toList();
+		recovered.get(0).isPoison = false;
+		List<Trip> later = this.world.send(2, (trip, number) -> {
+			trip.partition = 1;
+			trip.key = (number == 0) ? "closed-1" : "new";
+			trip.isPoison = number == 1;
+		});
+		this.world.operator.command(Command.Action.RETRY, recovered.get(0));
+		this.world.run(10_000);
+
+		assertThat(execute(SKIP, plan).getStatus()).isEqualTo(200);
+		this.world.run(2_000);
+
+		assertThat(later.get(0).successes).isOne();
+		later.get(1).isPoison = false;
+		recovered.forEach((trip) -> trip.isPoison = false);
+		this.world.run(120_000);
+		assertThat(later.get(1).successes).isOne();
+		assertThat(recovered).allMatch((trip) -> trip.successes == 1);
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { true, false })
+	void actionIsShownAsPartlyDoneIfAnInstanceLeaves(boolean hasBegun) {
+		start(4, 4_000, false);
+		KeyPlan plan = plan(DEAD_LETTER);
+		if (hasBegun) {
+			execute(DEAD_LETTER, plan);
+		}
+		this.world.leave(this.world.instances.get(1));
+		if (!hasBegun) {
+			this.world.run(10_000);
+			execute(DEAD_LETTER, plan);
+		}
+		this.world.run(120_000);
+
+		assertThat(progress()).isEqualTo(new KeyAction("failing-keys", false, "ann", "INC-7", false, false, 4, 2));
+		assertThat(execute(DEAD_LETTER, plan).getStatus()).isEqualTo(404);
+	}
+
+	@Test
+	void cancelledActionLetsTheRestRunAndASecondOneIsRefusedMeanwhile() {
+		start(2, 4_000, false);
+		KeyPlan skip = plan(SKIP);
+		assertThat(execute(DEAD_LETTER, plan(DEAD_LETTER)).getStatus()).isEqualTo(202);
+		assertThat(progress().running()).isTrue();
+		assertThat(execute(SKIP, skip).getStatus()).isEqualTo(409);
+
+		this.failing.forEach((trip) -> trip.isPoison = false);
+		act("cancel-key", "failing-keys", null);
+		this.world.finish(300_000);
+
+		assertThat(this.failing).anyMatch((trip) -> trip.successes == 1)
+			.allMatch((trip) -> (trip.letter != null) != (trip.successes == 1));
+	}
+
+	@Test
+	void resetAfterThePlanLetsTheRecordsRun() {
+		start(4, 80, false);
+		KeyPlan plan = plan(SKIP);
+		this.world.faults.resetToEarliest();
+		this.world.run(30_000);
+
+		execute(SKIP, plan);
+		this.failing.forEach((trip) -> trip.isPoison = false);
+		this.world.run(120_000);
+
+		assertThat(this.failing).allMatch((trip) -> trip.successes == 1);
+	}
+
+	/** Every second record belongs to a failing key. */
+	private void start(int keys, int records, boolean defersEarly) {
+		this.world = new Setup().with("ordering", "key").withReports().on(2, 2).start();
+		this.world.isWatched = false;
+		this.world.defersEarly = defersEarly;
+		this.world.run(5_000);
+		List<Trip> all = this.world.send(records, (trip, number) -> {
+			trip.partition = number / 2 % 2;
+			trip.isPoison = number % 2 == 0;
+			trip.key = trip.isPoison ? "closed-" + (number / 2 % keys) : "open-" + number;
+		});
+		this.failing = all.stream().filter((trip) -> trip.isPoison).toList();
+		this.healthy = all.stream().filter((trip) -> !trip.isPoison).toList();
+		this.world.run(60_000);
+	}
+
+	private KeyPlan plan(String action) {
+		return ((CommandResult) act(action, null, null).getBody()).plan();
+	}
+
+	private WebEndpointResponse<?> execute(String action, KeyPlan plan) {
+		if (action.equals(DEAD_LETTER)) {
+			this.failing.forEach((trip) -> trip.command = Command.Action.DEAD_LETTER);
+		}
+		return act(action, null, plan.planId());
+	}
+
+	private WebEndpointResponse<?> act(String action, String target, String planId) {
+		Instance instance = this.world.instances.get(0);
+		QueueAudit audit = new QueueAudit((event) -> this.audited.add(((AuditApplicationEvent) event).getAuditEvent()));
+		return this.world.operator.request(instance,
+				() -> new KeyActions(audit, instance.reports, null).execute(instance.queue, action, planId,
+						new QueueCommands.Request(target, null, "INC-7", "ann"), null, (result) -> result));
+	}
+
+	private KeyAction progress() {
+		Instance instance = this.world.instances.get(0);
+		Command stored = instance.commands.keyCommands().onFailingKeys();
+		return (stored != null) ? KeyAction.ofFailingKeys(stored, instance.reports.of(instance.queue), this.world.now())
+				: null;
+	}
+
+}
