@@ -325,6 +325,19 @@ class HeldKeyRetentionTests {
 		assertThat(letters()).containsExactly(trips.get(0));
 	}
 
+	@Test
+	@Variant(of = SIZE)
+	void sizeIsMeasuredInARemoteTier() {
+		start(holding(), "retention.bytes", 1_000_000);
+		this.world.kafka.tier.moveBelow(this.world.kafka.partitions(World.TOPIC).get(0), Long.MAX_VALUE);
+		List<Trip> trips = sendKey("a", 3, 1);
+
+		sendOthers(12);
+		run(15_000);
+
+		assertThat(letters()).containsExactly(trips.get(0));
+	}
+
 	@ParameterizedTest
 	@CsvSource({ "true,false,0", "true,true,1", "false,false,1" })
 	@Variant(of = SIZE)
