@@ -1192,7 +1192,7 @@ components:
       description: What a command does
       x-java: Command.Action
       type: string
-      examples: [PAUSE, RETRY, DEAD_LETTER, SKIP, LIMIT, GIVE_UP, PAUSE_JOB, RESUME_JOB, CANCEL_JOB, END_SEARCH, RETRY_ALL]
+      examples: [PAUSE, RETRY, DEAD_LETTER, SKIP, LIMIT, GIVE_UP, PAUSE_JOB, RESUME_JOB, CANCEL_JOB, END_SEARCH, RETRY_ALL, SKIP_KEY, DEAD_LETTER_KEY]
     FindingKind:
       description: The kind of a finding
       x-java: Finding.Kind

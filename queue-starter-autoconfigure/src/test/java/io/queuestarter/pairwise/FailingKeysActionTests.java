@@ -3,6 +3,7 @@ package io.queuestarter.pairwise;
 import java.util.ArrayList;
 import java.util.List;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,6 +24,7 @@ import io.queuestarter.internal.control.commands.Command;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /** An operator skips or dead-letters all failing keys of a queue with one action. */
+@Tag("simulation")
 @ExtendWith(Quiet.class)
 class FailingKeysActionTests {
 
@@ -38,6 +40,7 @@ class FailingKeysActionTests {
 
 	private List<Trip> healthy;
 
+	@Tag("slow")
 	@ParameterizedTest
 	@CsvSource({ SKIP + ",1000,60000", DEAD_LETTER + ",1000,8000", DEAD_LETTER + ",20,1000" })
 	void allFailingKeysEndAndThePartitionsContinue(String action, int keys, int records) {

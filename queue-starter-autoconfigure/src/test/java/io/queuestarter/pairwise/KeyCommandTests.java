@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,6 +24,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * An operator skips or dead-letters all records of a key. Its first record always fails,
  * and the others would succeed, so none of them may start.
  */
+@Tag("simulation")
 @ExtendWith(Quiet.class)
 class KeyCommandTests {
 
@@ -200,6 +202,7 @@ class KeyCommandTests {
 		assertThat(trip.letter != null).isEqualTo(action == Command.Action.DEAD_LETTER);
 	}
 
+	@Tag("slow")
 	@ParameterizedTest
 	@ValueSource(booleans = { true, false })
 	void sixtyActionsEndAndTheStoppedPartitionContinues(boolean skips) {

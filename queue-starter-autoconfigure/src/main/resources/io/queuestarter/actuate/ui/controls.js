@@ -200,7 +200,7 @@ async function actOnFailingKeys(id, [action, label, done, effect]) {
  * @param {string} id
  * @param {KeyList} found
  */
-export const failingKeyControls = (id, { keys, failing }) => may(id).control && failing > 1 && h('div', { className: 'buttons' },
+export const failingKeyControls = (id, { keys, failing }) => may(id).control && failing > 1 && h('p', { className: 'buttons' },
   FAILING_KEY_ACTIONS.filter((kind) => keys.some(({ actions }) => actions.includes(kind[4]))).map((kind) =>
     h('button', { id: kind[0], className: kind[4] === 'skip-key' ? 'danger' : '', onclick: () => act(() => actOnFailingKeys(id, kind)) }, kind[1])));
 
