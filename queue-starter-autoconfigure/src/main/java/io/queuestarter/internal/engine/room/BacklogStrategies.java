@@ -87,6 +87,11 @@ public final class BacklogStrategies {
 		this.sources.remove(partition);
 	}
 
+	/** Whether the strategy of any partition is {@link DeferredKeys}. */
+	public boolean mayHaveDeferredKeys() {
+		return !this.sources.isEmpty();
+	}
+
 	/**
 	 * Whether the records of a topic wait for earlier ones of their key or partition.
 	 * Those of a schedule topic never do, because they run only after a further move.

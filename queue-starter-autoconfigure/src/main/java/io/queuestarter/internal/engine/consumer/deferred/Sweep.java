@@ -58,7 +58,7 @@ final class Sweep implements Pass {
 	@Override
 	public long position() {
 		boolean isOver = this.intake.partition(this.partition.id()) != this.partition
-				|| !this.intake.admitsDeferred(this.partition) || !wantsRecords(this.chosen)
+				|| !this.intake.admitsAgain(this.partition) || !wantsRecords(this.chosen)
 				|| this.chosen.cursor() < this.position;
 		return isOver ? OVER : this.position;
 	}
@@ -74,7 +74,7 @@ final class Sweep implements Pass {
 		// Later records are left to the partition's own reader.
 		long limit = Math.min(end, this.partition.reader().ledger().next());
 		while (!records.isEmpty() && records.element().offset() < limit && wantsRecords(this.chosen)
-				&& this.intake.admitsDeferred(this.partition)) {
+				&& this.intake.admitsAgain(this.partition)) {
 			offer(records.remove(), served, nowNanos);
 		}
 		this.position = Math.max(this.position,
@@ -88,7 +88,8 @@ final class Sweep implements Pass {
 			return;
 		}
 		if (this.keys.shares().hasRoom(backlog)) {
-			this.intake.admitDeferred(this.partition, backlog, record, nowNanos);
+			this.intake.admitAgain(this.partition, record,
+					(context) -> this.keys.take(backlog, record, context, nowNanos));
 		}
 		else {
 			backlog.skipTo(record.offset());

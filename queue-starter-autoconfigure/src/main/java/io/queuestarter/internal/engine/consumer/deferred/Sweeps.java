@@ -9,8 +9,10 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
+import io.queuestarter.internal.engine.consumer.intake.RangeReader;
 import io.queuestarter.internal.engine.deferred.DeferredBacklog;
 import io.queuestarter.internal.engine.deferred.DeferredKeys;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.reread.Pass;
 import io.queuestarter.internal.engine.reread.RereadClient;
 
@@ -33,25 +35,34 @@ public final class Sweeps implements RereadClient {
 
 	@Override
 	public Collection<TopicPartition> partitionsToRead() {
-		List<OwnedPartition> partitions = this.intake.partitionsWithDeferredKeys();
-		if (partitions.isEmpty()) {
+		if (!this.intake.strategies().mayHaveDeferredKeys()) {
 			return List.of();
 		}
-		divideMemory(partitions);
-		return partitions.stream().map(OwnedPartition::id).toList();
+		// A partition with deferred keys is always busy, and few partitions are.
+		List<PartitionRange> ranges = this.intake.flowControl()
+			.busy()
+			.stream()
+			.map(RangeReader::range)
+			.filter((range) -> !range.backlogs().isEmpty())
+			.toList();
+		if (ranges.isEmpty()) {
+			return List.of();
+		}
+		divideMemory(ranges);
+		return ranges.stream().map(PartitionRange::partition).toList();
 	}
 
 	/**
 	 * All keys get an equal share. Those of one partition take at most a quarter of its
 	 * memory.
 	 */
-	private void divideMemory(List<OwnedPartition> partitions) {
-		int count = partitions.stream().mapToInt((partition) -> partition.ranges().backlogs().size()).sum();
-		for (OwnedPartition partition : partitions) {
-			DeferredKeys keys = Objects.requireNonNull(DeferredKeys.of(partition.ranges().last()));
+	private void divideMemory(List<PartitionRange> ranges) {
+		int count = ranges.stream().mapToInt((range) -> range.backlogs().size()).sum();
+		for (PartitionRange range : ranges) {
+			DeferredKeys keys = Objects.requireNonNull(DeferredKeys.of(range));
 			keys.shares()
-				.setBytesPerKey(Math.min(this.intake.bytesForDeferredKeys() / count,
-						partition.reader().range().memory().bytes().limit() / 4 / keys.all().size()));
+				.setBytesPerKey(Math.min(this.intake.bytesToReadAgain() / count,
+						range.memory().bytes().limit() / 4 / keys.all().size()));
 		}
 	}
 
@@ -59,7 +70,7 @@ public final class Sweeps implements RereadClient {
 	public @Nullable Pass nextPass(TopicPartition id) {
 		OwnedPartition partition = this.intake.partition(id);
 		DeferredKeys keys = (partition != null) ? DeferredKeys.of(partition.ranges().last()) : null;
-		if (partition == null || keys == null || !this.intake.admitsDeferred(partition)) {
+		if (partition == null || keys == null || !this.intake.admitsAgain(partition)) {
 			return null;
 		}
 		DeferredBacklog chosen = keys.shares().nextToRead();

@@ -1,6 +1,5 @@
 package io.queuestarter.internal.engine.consumer.intake;
 
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -18,8 +17,9 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.TimeSource;
-import io.queuestarter.internal.engine.deferred.DeferredBacklog;
+import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.deferred.Deferring;
+import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
@@ -152,7 +152,8 @@ public final class Intake {
 		OwnedPartition owned = new OwnedPartition(ranges.last(), committed, incarnation, this.counts);
 		this.partitions.put(partition, owned);
 		this.flowControl.put(owned.reader());
-		// With a gap or deferred keys, the main consumer starts at the new records, not
+		// With a gap or a backlog in the log, the main consumer starts at the new
+		// records, not
 		// at the commit.
 		if (progress.watermark() != ranges.last().ledger().watermark()) {
 			requireSeek(owned);
@@ -265,8 +266,8 @@ public final class Intake {
 
 	/**
 	 * Handles a position that moved back if not all unsettled records are in memory,
-	 * because their content was dropped, their key is deferred, or they are in a gap. The
-	 * partition is polled again from its watermark.
+	 * because their content was dropped, their backlog is in the log, or they are in a
+	 * gap. The partition is polled again from its watermark.
 	 */
 	public void rewind(OwnedPartition old, long offset) {
 		close(old.id());
@@ -304,33 +305,24 @@ public final class Intake {
 		}
 	}
 
-	/** Whether records of deferred keys may be dispatched now. */
-	public boolean admitsDeferred(OwnedPartition partition) {
+	/** Whether records that were read again may be dispatched now. */
+	public boolean admitsAgain(OwnedPartition partition) {
 		return !this.flowControl.isHeld() && !partition.reader().isHeldByCrashSearch();
 	}
 
-	/** Dispatches the next record of a deferred key, which was read again. */
-	public void admitDeferred(OwnedPartition partition, DeferredBacklog backlog, ConsumerRecord<byte[], byte[]> record,
-			long nowNanos) {
+	/**
+	 * Dispatches a record of a backlog, which was read again.
+	 * @param take adds the record to its backlog
+	 */
+	public void admitAgain(OwnedPartition partition, ConsumerRecord<byte[], byte[]> record,
+			Function<RecordContext, Delivery> take) {
 		RangeReader reader = partition.reader();
-		this.lanes.submit(reader.range(), reader.admitDeferred(backlog, record, this.lanes, nowNanos));
+		Delivery delivery = take.apply(this.lanes.contextOf(record, partition.role()));
+		this.lanes.submit(reader.range(), reader.admitAgain(delivery, this.lanes));
 	}
 
-	/** The partitions that have deferred keys. */
-	public List<OwnedPartition> partitionsWithDeferredKeys() {
-		List<OwnedPartition> found = List.of();
-		// Such a partition is always busy, and few partitions are.
-		for (RangeReader reader : this.flowControl.busy()) {
-			if (!reader.range().backlogs().isEmpty()) {
-				found = found.isEmpty() ? new ArrayList<>() : found;
-				found.add(requirePartition(reader.id()));
-			}
-		}
-		return found;
-	}
-
-	/** The memory for the records of this consumer's deferred keys. */
-	public long bytesForDeferredKeys() {
+	/** The memory for the records that this consumer reads again. */
+	public long bytesToReadAgain() {
 		return this.flowControl.bytes().limit() / 4 / this.limits.share().consumers();
 	}
 

@@ -14,8 +14,6 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.context.RecordContext;
-import io.queuestarter.internal.engine.deferred.DeferredBacklog;
-import io.queuestarter.internal.engine.deferred.DeferredKeys;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
@@ -281,14 +279,10 @@ public final class RangeReader {
 		return admitted.finish();
 	}
 
-	/**
-	 * Takes the next record of a deferred key, and returns it if it must be dispatched.
-	 */
-	List<Delivery> admitDeferred(DeferredBacklog backlog, ConsumerRecord<byte[], byte[]> record, LaneSorter lanes,
-			long nowNanos) {
+	/** Admits a record that was read again, and returns it if it must be dispatched. */
+	List<Delivery> admitAgain(Delivery delivery, LaneSorter lanes) {
 		Admitted admitted = new Admitted(1, lanes);
-		admitted.add(Objects.requireNonNull(DeferredKeys.of(this.range))
-			.take(backlog, record, admitted.apply(record), nowNanos));
+		admitted.add(delivery);
 		return admitted.finish();
 	}
 
