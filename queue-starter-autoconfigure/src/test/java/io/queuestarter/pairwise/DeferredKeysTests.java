@@ -352,13 +352,14 @@ class DeferredKeysTests {
 	@Test
 	void keyThatHasLostDroppedRecordsToCompactionIsDeferred() {
 		this.world = Ledgers.start(Ledgers.strict());
-		List<Trip> large = this.world.send(3_000, (trip, number) -> {
+		// Backlogs of so few records are dropped, and not deferred.
+		List<Trip> large = this.world.send(60, (trip, number) -> {
 			trip.key = "account-" + number % 2;
-			trip.bytes = 5_000;
+			trip.bytes = 100_000;
 			trip.isPoison = number < 2;
 		});
 		this.world.run(2_000);
-		this.world.kafka.removed.add(this.world.kafka.records(World.TOPIC).get(2_500));
+		this.world.kafka.removed.add(this.world.kafka.records(World.TOPIC).get(40));
 		large.get(1).isPoison = false;
 		this.world.run(10_000);
 		assertThat(owner().queue.intakeCounts().lost().total()).isOne();

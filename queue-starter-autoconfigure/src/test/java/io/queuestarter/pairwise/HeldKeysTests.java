@@ -9,6 +9,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.springframework.http.HttpStatus;
 import org.springframework.web.client.HttpClientErrorException;
 
+import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.view.report.verdict.Verdict;
 import io.queuestarter.testkit.Cases;
@@ -165,6 +166,23 @@ class HeldKeysTests {
 		this.world.run(10_000);
 
 		assertThat(held.starts).hasSizeBetween(12, 112);
+	}
+
+	@Test
+	@Variant(of = MAIN)
+	void heldRecordsThatFillTheCommitAreAFinding() {
+		this.world = Ledgers.start(ordered().withReports());
+		List<Trip> trips = this.world.send(50_000, (trip, number) -> {
+			trip.key = "account-" + number;
+			trip.isPoison = number % 50 == 0;
+		});
+		this.world.run(10_000);
+
+		assertThat(trips.get(trips.size() - 1).starts).isEmpty();
+		assertThat(Ledgers.findings(this.world, Finding.Kind.KEYS_BLOCKING)).singleElement()
+			.matches((finding) -> finding.text().contains("no room to list more"));
+		repair(trips);
+		assertThat(Ledgers.findings(this.world, Finding.Kind.KEYS_BLOCKING)).isEmpty();
 	}
 
 	private boolean isPaused() {

@@ -69,6 +69,44 @@ class KeyMemoryTests {
 		Ledgers.assertInOrder(world);
 	}
 
+	@ParameterizedTest
+	@CsvSource({ "1,true", "20,true", "3,false" })
+	void keysThatFillTheMemoryAreDeferredInsteadOfDropped(int keys, boolean fails) {
+		World world = Ledgers.start(Ledgers.strict());
+		world.send(3_000, (trip, number) -> {
+			trip.key = "account-" + number % keys;
+			trip.bytes = 5_000;
+			trip.millis = 20;
+			trip.isPoison = fails;
+		});
+
+		for (int look = 0; look < 30; look++) {
+			world.run(100);
+			world.instances.get(0).queue.records()
+				.forEach((open) -> open.forEach((delivery) -> assertThat(delivery.isDropped()).isFalse()));
+		}
+		assertThat(Ledgers.deferred(world)).hasSize(keys);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "64,5,20000,40", "64,32,2600,15", "70,32,2400,1" })
+	void keysThatFillTheMemoryLeaveEntriesForThoseThatFillTheWindow(int keys, int recordsPerKey, int bytes,
+			int laterKeys) {
+		World world = Ledgers.start(Ledgers.strict());
+		world.send(keys * recordsPerKey, (trip, number) -> {
+			trip.key = "large-" + number % keys;
+			trip.bytes = bytes;
+			trip.isPoison = true;
+		});
+		Ledgers.await(world, world.send(100, (trip, number) -> trip.key = "healthy-" + number), 5_000);
+		List<Trip> later = world.send(60_000, (trip, number) -> {
+			trip.isPoison = number % 2 == 0;
+			trip.key = trip.isPoison ? "long-" + number / 2 % laterKeys : "healthy-" + number % 1_000;
+		});
+
+		Ledgers.await(world, later.stream().filter((trip) -> !trip.isPoison).toList(), 20_000);
+	}
+
 	/** Compaction could delete a dropped record, and fetching it again takes time. */
 	@ParameterizedTest
 	@CsvSource({ "1,500,true", "40,3000,false" })

@@ -309,6 +309,8 @@ final class Scenario {
 			trip.millis = has(Feature.ASYNCHRONOUS) ? oneOf(1, 100, 300) : 0;
 			trip.millis = (has(Feature.SLOW_TENANT) && trip.tenant.equals("a")) ? 1_000 : trip.millis;
 			trip.isPoison = happens(troubled);
+			// A few such records fill a small buffer, so that they must wait in the log.
+			trip.bytes = (trip.isPoison && this.setup.keys.containsKey("ordering")) ? 3_000 : trip.bytes;
 			trip.retryAfter = (happens(troubled) && happens(50))
 					? oneOf(200, 2_500, has(Feature.LONG_DELAYS) ? 70_000 : 14_000) : 0;
 			trip.hangs = !this.isCalm && happens(troubled) && happens(20);

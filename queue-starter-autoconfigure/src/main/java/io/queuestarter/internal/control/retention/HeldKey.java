@@ -169,7 +169,7 @@ final class HeldKey {
 			// Its letter may be too large, which must not cost the records behind it.
 			return deadLetterImminent(cause) ? cause : null;
 		}
-		if (!isOver(first, patience, nowNanos) || !deadLetter(first, cause)) {
+		if (!isOver(first, patience, nowNanos) || !(deadLetter(first, cause) || deadLetterWhenFetched(first, cause))) {
 			return null;
 		}
 		if (this.firstLetterNanos == null) {
@@ -251,9 +251,13 @@ final class HeldKey {
 	}
 
 	private boolean deadLetter(Delivery record, Threat cause) {
-		refetch(record);
 		return this.queue.interventionsFor(record)
 			.deadLetterForRetention(record, this.letters, cause.cause() + ". The record was given up");
+	}
+
+	/** A first record that was fetched would be dropped again before the next step. */
+	private boolean deadLetterWhenFetched(Delivery first, Threat cause) {
+		return !first.hasRestoreAction() && first.refetchThen(() -> deadLetter(first, cause));
 	}
 
 	private static void refetch(Delivery record) {

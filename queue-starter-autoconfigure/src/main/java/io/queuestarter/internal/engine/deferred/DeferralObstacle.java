@@ -9,6 +9,12 @@ public enum DeferralObstacle {
 	/** See {@link DeferralObstacles#hasFinishedOutOfTurn}. */
 	FINISHED_OUT_OF_TURN,
 
+	/** Hundreds of keys fail, each with too few records to be worth deferring. */
+	FAILED_RECORDS,
+
+	/** The records of failing keys fill the memory, and cannot be dropped. */
+	MEMORY,
+
 	/** Scheduled records stay in the window. */
 	SCHEDULED_RECORDS,
 

@@ -528,6 +528,23 @@ public final class Delivery extends DeliveryHistory {
 		return last != null && !last.hasLaterWork();
 	}
 
+	/**
+	 * Whether it is the first record of its key, or shared a failed batch with that
+	 * record, and is not about to run. No call uses its content any more.
+	 */
+	public boolean isHeldUp() {
+		Attempt last = this.attempt;
+		boolean isParked = this.state == DeliveryState.WAITING;
+		WaitReason reason = (isParked || isBegun()) ? waitsFor() : null;
+		return reason != null && (last == null || last.hasEnded()) && switch (reason) {
+			case RETRY, RETRY_AFTER, OUTAGE, CALL -> true;
+			case KEY, PAUSE -> isBegun();
+			// Without an attempt, it has just been fetched, and waits for its turn.
+			case SLOT, TENANT -> last != null && (isParked || reason == WaitReason.TENANT);
+			default -> false;
+		};
+	}
+
 	/** Whether it waits in memory for its scheduled time. */
 	public boolean awaitsSchedule() {
 		return this.state == DeliveryState.WAITING && waitedFor(WaitReason.SCHEDULE);

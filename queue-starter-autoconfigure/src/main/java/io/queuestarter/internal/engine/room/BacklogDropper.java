@@ -3,71 +3,98 @@ package io.queuestarter.internal.engine.room;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.room.BacklogWatch.Backlog;
+import io.queuestarter.internal.engine.waiting.Refetcher;
 
 /**
- * Frees the memory that the backlogs of a few keys or tenants take, when it keeps other
- * records from being read. Their newest records lose their content, and are fetched again
- * in turn. That is slower than running them from memory, so an evenly spread backlog is
- * left alone. <em>Consumer thread only.</em>
+ * Frees the memory of ranges that have spent a budget, where deferring has not done that.
+ * Records lose their content, and are fetched again in turn. That is slower than running
+ * them from memory, so an evenly spread backlog is left alone. <em>Consumer thread
+ * only.</em>
+ *
+ * @param limit that of the budget
  */
-final class BacklogDropper {
+record BacklogDropper(Refetcher refetcher, List<PartitionRange> ranges, long limit) {
 
-	/**
-	 * A backlog that has not failed must hold one in this many bytes of a partition's
-	 * limit.
-	 */
+	/** Records count as large if they hold one in this many bytes of a limit. */
 	private static final int LARGE_SHARE = 8;
 
 	/** A backlog that ends sooner frees its memory by itself. */
 	private static final Duration SOON = Duration.ofSeconds(1);
 
-	private final Predicate<Delivery> drop;
-
 	/**
-	 * Creates a dropper.
-	 * @param drop drops the content of a record, and returns whether that was possible
+	 * In a pause, only reading on can find the healthy record that ends it. Beyond so
+	 * many keys, all are probably down, and their records would be read twice in vain.
 	 */
-	BacklogDropper(Predicate<Delivery> drop) {
-		this.drop = drop;
+	private static final int MAX_KEYS_IN_PAUSE = 1_000;
+
+	/** Returns whether any record was dropped. */
+	boolean drop(List<Backlog> byKey, Supplier<List<Backlog>> byTenant) {
+		boolean hasDropped = dropBacklogs(byKey, this.refetcher::dropFollower)
+				|| dropBacklogs(byTenant.get(), (delivery) -> this.refetcher.drop(delivery, false));
+		return dropFirstRecords() || hasDropped;
+	}
+
+	/** Whether a backlog takes a large part of its partition's memory for some time. */
+	static boolean isLarge(Backlog backlog) {
+		return backlog.needsOver(SOON)
+				&& backlog.bytes() >= backlog.first().range().memory().bytes().limit() / LARGE_SHARE;
 	}
 
 	/**
-	 * Drops records if failing and large backlogs hold half of the bytes. Together, they
-	 * then keep an eighth of the limit.
-	 * @param backlogs those in some ranges
-	 * @param heldBytes the memory that these ranges hold
-	 * @param limit that of the budget that they have spent
-	 * @return whether any record was dropped
+	 * Drops the newest records if failing backlogs hold an eighth of the limit, or with
+	 * the large ones half of the bytes. Together, they then keep an eighth.
 	 */
-	boolean drop(List<Backlog> backlogs, long heldBytes, long limit) {
-		List<Backlog> blocking = backlogs.stream().filter(BacklogDropper::isBlocking).toList();
-		if (blocking.isEmpty() || blocking.stream().mapToLong(Backlog::bytes).sum() < heldBytes / 2) {
+	private boolean dropBacklogs(List<Backlog> backlogs, Predicate<Delivery> drop) {
+		List<Backlog> blocking = backlogs.stream()
+			.filter((backlog) -> backlog.isFailing() || isLarge(backlog))
+			.toList();
+		long held = this.ranges.stream().mapToLong((range) -> range.memory().bytes().held()).sum();
+		if (blocking.stream().mapToLong(Backlog::bytes).sum() < held / 2
+				&& blocking.stream().filter(Backlog::isFailing).mapToLong(Backlog::bytes).sum() < this.limit
+						/ LARGE_SHARE) {
 			return false;
 		}
 		boolean hasDropped = false;
 		for (Backlog backlog : blocking) {
-			hasDropped |= dropNewest(backlog, limit / LARGE_SHARE / blocking.size());
+			hasDropped |= dropNewest(backlog, this.limit / LARGE_SHARE / blocking.size(), drop);
 		}
 		return hasDropped;
 	}
 
-	private static boolean isBlocking(Backlog backlog) {
-		return backlog.isFailing() || (backlog.needsOver(SOON)
-				&& backlog.bytes() >= backlog.first().range().memory().bytes().limit() / LARGE_SHARE);
-	}
-
-	private boolean dropNewest(Backlog backlog, long keptBytes) {
+	private static boolean dropNewest(Backlog backlog, long keptBytes, Predicate<Delivery> drop) {
 		long before = backlog.bytes();
 		long left = before;
 		for (int index = backlog.records().size() - 1; index > 0 && left > keptBytes; index--) {
 			Delivery delivery = backlog.records().get(index);
-			left -= (delivery.state() == DeliveryState.QUEUED && this.drop.test(delivery)) ? delivery.size() : 0;
+			boolean mayDrop = delivery.state() == DeliveryState.QUEUED && RefetchSelector.mayDropUntried(delivery);
+			left -= (mayDrop && drop.test(delivery)) ? delivery.size() : 0;
 		}
 		return left < before;
+	}
+
+	/**
+	 * Drops the first records of failing keys if they hold a quarter of the limit. Side
+	 * partitions drop their retries by themselves.
+	 */
+	private boolean dropFirstRecords() {
+		List<Delivery> firsts = this.ranges.stream()
+			.filter((range) -> range.role().buffer() == TopicRole.Buffer.COMMON)
+			.flatMap((range) -> BacklogWatch.recordsOf(range, Delivery::isHeldUp).stream())
+			.toList();
+		List<Delivery> chosen = (firsts.size() <= MAX_KEYS_IN_PAUSE) ? firsts
+				: firsts.stream().filter(Delivery::isBegun).toList();
+		long before = BacklogWatch.bytesOf(chosen);
+		if (before >= this.limit / 4) {
+			chosen.forEach(this.refetcher::dropFirst);
+		}
+		return BacklogWatch.bytesOf(chosen) < before;
 	}
 
 }

@@ -2,6 +2,7 @@ package io.queuestarter.internal.engine.room;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -9,6 +10,7 @@ import java.util.Map;
 import java.util.WeakHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 import org.jspecify.annotations.Nullable;
 
@@ -82,6 +84,22 @@ final class BacklogWatch {
 		return backlogs;
 	}
 
+	/** Selects among a range's unfinished records, also those of deferred keys. */
+	static List<Delivery> recordsOf(PartitionRange range, Predicate<Delivery> selects) {
+		List<Delivery> records = new ArrayList<>();
+		range.ranges().forEachOutstanding((delivery) -> {
+			if (selects.test(delivery)) {
+				records.add(delivery);
+			}
+		});
+		return records;
+	}
+
+	/** Bytes of the content that is in memory. */
+	static long bytesOf(Collection<Delivery> records) {
+		return records.stream().filter((delivery) -> delivery.record() != null).mapToLong(Delivery::size).sum();
+	}
+
 	/** Whether a record has failed, or waits for the end of an outage or a stuck call. */
 	static boolean isFailing(Delivery first) {
 		return first.hasFailed() || (first.state() == DeliveryState.WAITING && (first.waitedFor(WaitReason.OUTAGE)
@@ -109,12 +127,8 @@ final class BacklogWatch {
 			return this.nanosNeeded > time.toNanos();
 		}
 
-		/** Bytes of the content that is in memory. */
 		long bytes() {
-			return this.records.stream()
-				.filter((delivery) -> delivery.record() != null)
-				.mapToLong(Delivery::size)
-				.sum();
+			return bytesOf(this.records);
 		}
 
 	}

@@ -14,7 +14,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.internal.engine.deferred.DeferralObstacle;
-import io.queuestarter.internal.engine.deferred.DeferredBacklog;
 import io.queuestarter.internal.engine.deferred.DeferredKeys;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
@@ -36,8 +35,9 @@ final class KeyDeferrer {
 	private static final Logger LOGGER = LoggerFactory.getLogger(KeyDeferrer.class);
 
 	/**
-	 * Further room for failing keys, because any backlog with few keys makes all of them
-	 * busy. If the commit metadata has room for fewer keys, this shrinks in proportion.
+	 * Further room for failing keys that fill the window, because any backlog with few
+	 * keys makes all of them busy. If the commit metadata has room for fewer keys, this
+	 * shrinks in proportion.
 	 */
 	private static final int RESERVE_FOR_FAILING = 16;
 
@@ -45,6 +45,13 @@ final class KeyDeferrer {
 
 	/** Fewer records take less of the commit metadata than their deferred key would. */
 	private static final int MIN_RECORDS = 4;
+
+	/**
+	 * That number for a failing key while only the memory is full. Such a key may keep
+	 * its entry for days, and a longer backlog that comes later would find the table
+	 * full.
+	 */
+	private static final int MIN_RECORDS_FOR_MEMORY = 32;
 
 	private final PartitionRange range;
 
@@ -54,6 +61,9 @@ final class KeyDeferrer {
 
 	private final List<Backlog> busy = new ArrayList<>();
 
+	/** Whether only the memory is full, and not the window. */
+	private final boolean isForMemory;
+
 	private int failingKeys;
 
 	/** Records of failing and busy keys that deferring would not cover. */
@@ -62,10 +72,15 @@ final class KeyDeferrer {
 	private KeyDeferrer(PartitionRange range, DeferredKeys keys, List<Backlog> backlogs) {
 		this.range = range;
 		this.keys = keys;
+		this.isForMemory = !range.window().isNearlyFull();
 		for (Backlog backlog : backlogs) {
+			if (this.isForMemory && backlog.isFailing() && backlog.records().size() < MIN_RECORDS_FOR_MEMORY) {
+				continue;
+			}
 			List<Delivery> covered = backlog.records().stream().filter(Delivery::isDeferrable).toList();
 			this.failingKeys += backlog.isFailing() ? 1 : 0;
-			boolean isInTrouble = backlog.isFailing() || backlog.needsOver(BUSY);
+			boolean isInTrouble = backlog.isFailing() || backlog.needsOver(BUSY)
+					|| (this.isForMemory && BacklogDropper.isLarge(backlog));
 			this.scheduled += isInTrouble ? backlog.records().size() - covered.size() : 0;
 			if (isInTrouble && covered.size() >= MIN_RECORDS) {
 				(backlog.isFailing() ? this.failing : this.busy).add(new Backlog(covered, backlog.nanosNeeded()));
@@ -97,7 +112,7 @@ final class KeyDeferrer {
 		int deferred = this.keys.all().size();
 		int room = Math.min(MAX_KEYS + RESERVE_FOR_FAILING, this.range.window().maxKeys());
 		int roomOfBusy = room * MAX_KEYS / (MAX_KEYS + RESERVE_FOR_FAILING);
-		List<Backlog> ofFailing = first(this.failing, Math.min(MAX_KEYS - deferredFailing(), room - deferred));
+		List<Backlog> ofFailing = first(this.failing, (this.isForMemory ? roomOfBusy : room) - deferred);
 		List<Backlog> ofBoth = Stream
 			.concat(ofFailing.stream(), first(this.busy, roomOfBusy - deferred - ofFailing.size()).stream())
 			.toList();
@@ -115,14 +130,6 @@ final class KeyDeferrer {
 
 	private boolean hasFinishedOutOfTurn(Backlog backlog) {
 		return this.keys.obstacles().hasFinishedOutOfTurn(backlog.first());
-	}
-
-	private int deferredFailing() {
-		return (int) this.keys.all()
-			.stream()
-			.map(DeferredBacklog::first)
-			.filter((first) -> first != null && BacklogWatch.isFailing(first))
-			.count();
 	}
 
 	private static List<Backlog> first(List<Backlog> backlogs, int count) {

@@ -1,9 +1,8 @@
 package io.queuestarter.internal.engine.room;
 
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -15,6 +14,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.admission.Lane;
+import io.queuestarter.internal.engine.deferred.DeferralObstacle;
 import io.queuestarter.internal.engine.deferred.DeferredKeys;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
@@ -24,8 +24,9 @@ import io.queuestarter.internal.engine.waiting.Refetcher;
 
 /**
  * Keeps the backlog of a key or tenant from stopping the others in an ordered queue,
- * whose records cannot move to the side topic. If the memory is full, such records are
- * dropped. If the window is full, or dropping does not help, their keys are deferred.
+ * whose records cannot move to the side topic. If the window or the memory is full, their
+ * keys are deferred. What cannot be deferred is dropped from a memory that is full: the
+ * backlogs of further keys and of tenants, and the first records of failing keys.
  * <em>Consumer thread only.</em>
  */
 public final class OrderedBacklogs {
@@ -40,9 +41,7 @@ public final class OrderedBacklogs {
 
 	private final BacklogWatch tenants = new BacklogWatch(OrderedBacklogs::tenantOf);
 
-	private final BacklogDropper ofKeys;
-
-	private final BacklogDropper ofTenants;
+	private final Refetcher refetcher;
 
 	private final boolean hasTenants;
 
@@ -61,10 +60,7 @@ public final class OrderedBacklogs {
 		this.lanes = lanes;
 		this.mayReread = mayReread;
 		this.keys = new BacklogWatch((delivery) -> isByKey ? keyOf(delivery) : null);
-		this.ofKeys = new BacklogDropper(
-				(delivery) -> RefetchSelector.mayDropUntried(delivery) && refetcher.dropFollower(delivery));
-		this.ofTenants = new BacklogDropper(
-				(delivery) -> RefetchSelector.mayDropUntried(delivery) && refetcher.drop(delivery, false));
+		this.refetcher = refetcher;
 		this.hasTenants = lanes.stream().anyMatch(Lane::hasTenants);
 		this.checkedNanos = nowNanos;
 	}
@@ -90,28 +86,23 @@ public final class OrderedBacklogs {
 			return;
 		}
 		this.checkedNanos = nowNanos;
-		Check check = new Check(nowNanos);
-		Map<ByteBudget, List<PartitionRange>> users = new LinkedHashMap<>();
+		List<PartitionRange> active = new ArrayList<>();
+		Map<ByteBudget, List<PartitionRange>> blocked = new LinkedHashMap<>();
 		for (PartitionRange range : ranges) {
+			note(range, null);
 			if (range.outstanding() > 0 && !range.queues().isPaused()) {
-				users.put(range.memory().bytes(), List.of(range));
-				users.computeIfAbsent(range.memory().queueBytes(), (same) -> new ArrayList<>()).add(range);
-			}
-			else if (range.backlogs() instanceof DeferredKeys table) {
-				table.obstacles().setCurrent(null);
+				active.add(range);
+				blocked.put(range.memory().bytes(), List.of(range));
+				blocked.computeIfAbsent(range.memory().queueBytes(), (same) -> new ArrayList<>()).add(range);
 			}
 		}
-		Set<PartitionRange> shortOfMemory = new HashSet<>();
-		users.forEach((budget, sharing) -> {
-			if (hasBlocked(budget) && !check.drop(sharing, budget.limit())) {
-				shortOfMemory.addAll(sharing);
-			}
-		});
-		users.values()
-			.stream()
-			.flatMap(List::stream)
-			.distinct()
-			.forEach((range) -> check.defer(range, shortOfMemory.contains(range)));
+		blocked.keySet().removeIf((budget) -> !hasBlocked(budget));
+		for (PartitionRange range : active) {
+			defer(range,
+					blocked.containsKey(range.memory().bytes()) || blocked.containsKey(range.memory().queueBytes()),
+					nowNanos);
+		}
+		blocked.forEach((budget, sharing) -> drop(sharing, budget.limit(), nowNanos));
 	}
 
 	private boolean hasBlocked(ByteBudget budget) {
@@ -119,54 +110,52 @@ public final class OrderedBacklogs {
 		return blocks > 0 && !Objects.equals(this.seenBlocks.put(budget, blocks), blocks);
 	}
 
-	/** One check, which groups the records of each range at most once. */
-	private final class Check {
-
-		private final Map<PartitionRange, List<Backlog>> byKey = new HashMap<>();
-
-		private final long nowNanos;
-
-		Check(long nowNanos) {
-			this.nowNanos = nowNanos;
+	/**
+	 * The crash search must find its suspects in the ledger. And while restored offsets
+	 * lie ahead, they may hold finished records of any key.
+	 */
+	private void defer(PartitionRange range, boolean isShortOfMemory, long nowNanos) {
+		if (!(range.backlogs() instanceof DeferredKeys table)) {
+			return;
 		}
-
-		private List<Backlog> keysOf(PartitionRange range) {
-			return this.byKey.computeIfAbsent(range,
-					(same) -> OrderedBacklogs.this.keys.backlogsOf(range, this.nowNanos));
+		if (table.obstacles().isEnabled() && (isShortOfMemory || range.window().isNearlyFull())
+				&& !range.suspects().isSearching() && range.ledger().restoredRangesAhead() == 0) {
+			KeyDeferrer.defer(range, table, this.keys.backlogsOf(range, nowNanos), this.mayReread.getAsBoolean(),
+					this.hasTenants || this.lanes.get(0).dispatcher().waiting() == 0);
 		}
-
-		private List<Backlog> tenantsOf(PartitionRange range) {
-			return OrderedBacklogs.this.hasTenants ? OrderedBacklogs.this.tenants.backlogsOf(range, this.nowNanos)
-					: List.of();
+		if (table.obstacles().current() == null && !range.ledger().isFull() && range.window().isFull()
+				&& BacklogWatch.recordsOf(range, Delivery::hasFailed).size() > range.outstandingInLedger() / 2) {
+			note(range, DeferralObstacle.FAILED_RECORDS);
 		}
+	}
 
-		boolean drop(List<PartitionRange> ranges, long limit) {
-			long held = ranges.stream().mapToLong((range) -> range.memory().bytes().held()).sum();
-			return OrderedBacklogs.this.mayReread.getAsBoolean() && (OrderedBacklogs.this.ofKeys
-				.drop(ranges.stream().flatMap((range) -> keysOf(range).stream()).toList(), held, limit)
-					|| OrderedBacklogs.this.ofTenants
-						.drop(ranges.stream().flatMap((range) -> tenantsOf(range).stream()).toList(), held, limit));
+	/** Frees the memory of ranges that have spent a budget, or notes why it cannot. */
+	private void drop(List<PartitionRange> ranges, long limit, long nowNanos) {
+		BacklogDropper dropper = new BacklogDropper(this.refetcher, ranges, limit);
+		List<Backlog> byKey = backlogsOf(ranges, this.keys, nowNanos);
+		if (this.mayReread.getAsBoolean() && dropper.drop(byKey,
+				() -> this.hasTenants ? backlogsOf(ranges, this.tenants, nowNanos) : List.of())) {
+			ranges.forEach((range) -> note(range, null));
+			return;
 		}
-
-		/**
-		 * The crash search must find its suspects in the ledger. And while restored
-		 * offsets lie ahead, they may hold finished records of any key.
-		 */
-		void defer(PartitionRange range, boolean isShortOfMemory) {
-			if (!(range.backlogs() instanceof DeferredKeys table)) {
-				return;
-			}
-			if (table.obstacles().isEnabled() && (isShortOfMemory || range.window().isNearlyFull())
-					&& !range.suspects().isSearching() && range.ledger().restoredRangesAhead() == 0) {
-				KeyDeferrer.defer(range, table, keysOf(range), OrderedBacklogs.this.mayReread.getAsBoolean(),
-						OrderedBacklogs.this.hasTenants
-								|| OrderedBacklogs.this.lanes.get(0).dispatcher().waiting() == 0);
-			}
-			else {
-				table.obstacles().setCurrent(null);
-			}
+		Set<Delivery> failing = new LinkedHashSet<>();
+		byKey.stream().filter((backlog) -> backlog.first().hasFailed()).map(Backlog::records).forEach(failing::addAll);
+		ranges.forEach((range) -> failing.addAll(BacklogWatch.recordsOf(range, Delivery::hasFailed)));
+		if (BacklogWatch.bytesOf(failing) > limit / 4 * 3) {
+			DeferralObstacle why = this.mayReread.getAsBoolean() ? DeferralObstacle.MEMORY
+					: DeferralObstacle.INTERCEPTOR;
+			failing.forEach((delivery) -> note(delivery.range(), why));
 		}
+	}
 
+	private static void note(PartitionRange range, @Nullable DeferralObstacle obstacle) {
+		if (range.backlogs() instanceof DeferredKeys table) {
+			table.obstacles().setCurrent(obstacle);
+		}
+	}
+
+	private static List<Backlog> backlogsOf(List<PartitionRange> ranges, BacklogWatch watch, long nowNanos) {
+		return ranges.stream().flatMap((range) -> watch.backlogsOf(range, nowNanos).stream()).toList();
 	}
 
 }

@@ -67,6 +67,9 @@ public final class Refetcher implements RereadClient {
 	 */
 	private static final long RETRIES_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+	/** That time in an ordered queue, where a whole key waits for each retry. */
+	private static final long ORDERED_RETRIES_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
 	/** Maximum number of dropped records. */
 	private final long capacity;
 
@@ -90,6 +93,8 @@ public final class Refetcher implements RereadClient {
 
 	private final List<Delivery> dueRetries = new ArrayList<>();
 
+	private long retriesNanos = RETRIES_NANOS;
+
 	private long retriedNanos;
 
 	private int size;
@@ -111,7 +116,7 @@ public final class Refetcher implements RereadClient {
 				MAX_RECORDS_IN_MEMORY);
 		this.allowancePerQueue = this.allowance;
 		this.lost = lost;
-		this.retryMemory = new RetryMemory(time);
+		this.retryMemory = new RetryMemory(2 * this.allowance.bytes(), time);
 		this.tidiedNanos = time.nanoTime();
 		this.retriedNanos = this.tidiedNanos;
 	}
@@ -140,21 +145,38 @@ public final class Refetcher implements RereadClient {
 		return drop(delivery, Key.ofFollower(delivery), false);
 	}
 
+	/**
+	 * Drops the content of a record of an ordered source partition, if it is
+	 * {@linkplain Delivery#isHeldUp() held up}. It keeps its attempts and its key. Once
+	 * it has been fetched, it is dropped again whenever it is held up.
+	 */
+	public boolean dropFirst(Delivery delivery) {
+		if (!delivery.isHeldUp()) {
+			return false;
+		}
+		// The key is cached while the content is still there.
+		delivery.orderKey();
+		delivery.forgetAttempt();
+		this.retriesNanos = ORDERED_RETRIES_NANOS;
+		return drop(delivery, Key.ofFirst(delivery), false);
+	}
+
 	private boolean drop(Delivery delivery, Key queueKey, boolean widensWindow) {
 		if (this.size + QUEUE_COST_IN_RECORDS * this.queues.size() >= this.capacity || !delivery.drop()) {
 			return false;
 		}
-		this.queues
-			.computeIfAbsent(queueKey,
-					(key) -> new RefetchQueue(key.range(),
-							(key.attempted() != Attempted.NEVER) ? this.retryMemory : null,
-							key.isOfFollowers() ? new DroppedFollowers() : null))
-			.add(delivery);
+		open(queueKey).add(delivery);
 		if (widensWindow) {
 			delivery.range().dropped().add(delivery.offset());
 		}
 		this.size++;
 		return true;
+	}
+
+	private RefetchQueue open(Key queueKey) {
+		return this.queues.computeIfAbsent(queueKey,
+				(key) -> new RefetchQueue(key.range(), (key.attempted() != Attempted.NEVER) ? this.retryMemory : null,
+						key.isOfFollowers() ? new DroppedFollowers() : null));
 	}
 
 	/**
@@ -198,7 +220,8 @@ public final class Refetcher implements RereadClient {
 		if (isTidyDue || !this.queues.isEmpty()) {
 			ranges.forEach(this::noteWanted);
 		}
-		if (nowNanos - this.retriedNanos >= RETRIES_NANOS) {
+		this.retryMemory.restoredFirsts().forEach(this::dropFirst);
+		if (nowNanos - this.retriedNanos >= this.retriesNanos) {
 			this.retriedNanos = nowNanos;
 			wantDueRetries();
 		}
@@ -256,7 +279,7 @@ public final class Refetcher implements RereadClient {
 		List<Delivery> due = List.copyOf(this.dueRetries);
 		this.dueRetries.clear();
 		for (Delivery retry : due) {
-			if (retry.isDropped() && inPass.contains(Key.of(retry))) {
+			if (retry.isDropped() && inPass.contains(keyOf(retry))) {
 				this.dueRetries.add(retry);
 			}
 			else {
@@ -266,14 +289,29 @@ public final class Refetcher implements RereadClient {
 	}
 
 	private void want(Delivery delivery) {
-		RefetchQueue queue = this.queues.get(Key.ofFollower(delivery));
-		queue = (queue != null && queue.contains(delivery)) ? queue : this.queues.get(Key.of(delivery));
+		if (delivery.hasRestoreAction() && RetryMemory.isFirst(delivery)
+				&& keyOf(delivery).equals(Key.ofFirst(delivery))) {
+			// An action must not wait until retries that hang have freed their share.
+			open(Key.ofFollower(delivery)).add(delivery);
+		}
+		RefetchQueue queue = this.queues.get(keyOf(delivery));
 		if (queue != null && delivery.isDropped()) {
 			queue.want(delivery);
 		}
 		else {
 			RefetchQueue.wake(delivery);
 		}
+	}
+
+	/** The refetch queue in which a dropped record waits. */
+	private Key keyOf(Delivery delivery) {
+		for (Key key : List.of(Key.ofFollower(delivery), Key.ofFirst(delivery))) {
+			RefetchQueue queue = this.queues.get(key);
+			if (queue != null && queue.contains(delivery)) {
+				return key;
+			}
+		}
+		return Key.of(delivery);
 	}
 
 	@Override
@@ -351,6 +389,10 @@ public final class Refetcher implements RereadClient {
 
 		static Key ofFollower(Delivery delivery) {
 			return new Key(delivery.range(), delivery.context().index(), "", Attempted.NEVER, true);
+		}
+
+		static Key ofFirst(Delivery delivery) {
+			return new Key(delivery.range(), delivery.context().index(), "", Attempted.HERE, false);
 		}
 
 		static Key of(Delivery delivery) {

@@ -8,12 +8,15 @@ import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.RangeMemory;
 
 /**
- * Limits the retries of side partitions whose content is fetched again. They get only the
- * memory that is free. Otherwise records that keep failing would keep the memory full,
- * and no side partition would be read further. <em>Consumer thread only.</em>
+ * Limits the retries whose content is fetched again. Otherwise records that keep failing
+ * would keep the memory full, and their partitions would not be read further. Those of
+ * side partitions get only the memory that is free. The first records of an ordered queue
+ * hold up their keys, so they have a share that no backlog can take. <em>Consumer thread
+ * only.</em>
  */
 final class RetryMemory {
 
@@ -22,11 +25,16 @@ final class RetryMemory {
 
 	private final Set<Delivery> restored = new LinkedHashSet<>();
 
+	private final Set<Delivery> restoredFirsts = new LinkedHashSet<>();
+
+	private final long bytesForFirsts;
+
 	private final TimeSource time;
 
 	private long restoredNanos;
 
-	RetryMemory(TimeSource time) {
+	RetryMemory(long bytesForFirsts, TimeSource time) {
+		this.bytesForFirsts = bytesForFirsts;
 		this.time = time;
 	}
 
@@ -35,6 +43,10 @@ final class RetryMemory {
 	 * that neither their size nor other records stop them.
 	 */
 	boolean allows(Delivery retry) {
+		if (isFirst(retry)) {
+			forgetFreed();
+			return this.restoredFirsts.stream().mapToLong(Delivery::size).sum() <= this.bytesForFirsts;
+		}
 		RangeMemory memory = retry.range().memory();
 		if (memory.hasRoomFor(retry.size())) {
 			return true;
@@ -53,14 +65,24 @@ final class RetryMemory {
 				|| (retry.state() == DeliveryState.QUEUED && retry.waitsFor() != WaitReason.PAUSE));
 	}
 
+	static boolean isFirst(Delivery retry) {
+		return retry.range().role().buffer() == TopicRole.Buffer.COMMON;
+	}
+
+	/** The first records that take a part of their share. */
+	Set<Delivery> restoredFirsts() {
+		return this.restoredFirsts;
+	}
+
 	void restored(Delivery retry) {
-		this.restored.add(retry);
+		(isFirst(retry) ? this.restoredFirsts : this.restored).add(retry);
 		this.restoredNanos = this.time.nanoTime();
 	}
 
 	/** Forgets the records that have ended or were dropped again. */
 	void forgetFreed() {
 		this.restored.removeIf((retry) -> retry.record() == null);
+		this.restoredFirsts.removeIf((retry) -> retry.record() == null);
 	}
 
 }

@@ -110,6 +110,10 @@ final class PartitionCheck {
 				"there are more than the 64 that a partition can defer, or than a lowered offset.metadata.max.bytes has room for. The partition continues as they finish, or after the action dead-letter-failing-keys or skip-failing-keys. If they share a provider, give it its own queue and group";
 			case FINISHED_OUT_OF_TURN ->
 				"a later record of one was skipped or dead-lettered before its turn. Deferring the key would run that record. Finish, skip or dead-letter the earlier records of the key";
+			case FAILED_RECORDS ->
+				"hundreds of keys fail, and the commit metadata has no room to list more of their records. Fix the cause, or skip or dead-letter the failing keys";
+			case MEMORY ->
+				"their records fill the memory, and cannot leave it, for example because cancelled calls still use them. Fix the cause, skip or dead-letter the failing keys, or raise buffer.max-size";
 			case SCHEDULED_RECORDS ->
 				"their records have a schedule header, and such records cannot be deferred. Let the producers leave it out for records that are due at once";
 			case INTERCEPTOR ->

@@ -74,9 +74,9 @@ public final class LaneSorter {
 
 	/**
 	 * Opens the task queues of a partition in each lane: one for ordinary records, one
-	 * for those of other zones if there are zones, and one for the retries in a side or
-	 * schedule partition. Gaps, side topics and schedule topics do not count towards the
-	 * queue's buffer, so that they stop no new records.
+	 * for those of other zones if there are zones, and one for the retries in a side,
+	 * schedule or ordered partition. Gaps, side topics and schedule topics do not count
+	 * towards the queue's buffer, so that they stop no new records.
 	 * @param lowMark number of waiting records at which the partition may be fetched
 	 * again
 	 */
@@ -85,7 +85,8 @@ public final class LaneSorter {
 		Function<Dispatcher<Delivery>, TaskQueue<Delivery>> own = (lane) -> isGap
 				? lane.openForBacklog(lowMark, role.rank()) : lane.open(lowMark, role.rank());
 		return new PartitionTasks(open(true, isMoved ? (lane) -> lane.openUnbuffered(role.rank()) : own),
-				open(this.hasZones, (lane) -> lane.openSecondary(0)), open(isMoved, Dispatcher::openForRetries));
+				open(this.hasZones, (lane) -> lane.openSecondary(0)),
+				open(isMoved || this.dispatchers.get(0).isOrdered(), Dispatcher::openForRetries));
 	}
 
 	private List<TaskQueue<Delivery>> open(boolean isNeeded,
@@ -110,8 +111,8 @@ public final class LaneSorter {
 	 * were queued.
 	 */
 	void submit(PartitionRange range, List<Delivery> admitted) {
-		// Without lanes, zones and a task queue for retries, there is nothing to sort.
-		if (this.rules == ContextRules.NONE && range.queues().failed().isEmpty()) {
+		// Without lanes, zones and copies of failed records, there is nothing to sort.
+		if (this.rules == ContextRules.NONE && range.role().buffer() == TopicRole.Buffer.COMMON) {
 			range.queues().own().get(0).submit(admitted);
 			return;
 		}

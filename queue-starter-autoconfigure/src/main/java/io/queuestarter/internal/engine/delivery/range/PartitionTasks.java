@@ -21,7 +21,8 @@ import io.queuestarter.internal.engine.dispatch.TaskQueue;
  * @param remote records of other zones, which run only while no regular record waits;
  * empty if zones are not separated
  * @param failed records that had an attempt before they were moved to a side or schedule
- * topic, which share the quota of slots for retries; empty for a source topic
+ * topic, or before their content was dropped. They share the quota of slots for retries.
+ * Empty for the source topic of an unordered queue
  */
 public record PartitionTasks(List<TaskQueue<Delivery>> own, List<TaskQueue<Delivery>> remote,
 		List<TaskQueue<Delivery>> failed) {
