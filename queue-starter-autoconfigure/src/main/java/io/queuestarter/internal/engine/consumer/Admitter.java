@@ -83,7 +83,7 @@ final class Admitter implements PollStep {
 	 */
 	boolean shouldAwaitRoom() {
 		return this.flowControl.isAllPaused() && this.flowControl.awaitsCapacity()
-				&& this.intake.splitPartitions().isEmpty() && !this.queue.pollBudget().isExceeded();
+				&& this.intake.splitPartitions().isEmpty() && !this.queue.shared().pollBudget().isExceeded();
 	}
 
 	@Override

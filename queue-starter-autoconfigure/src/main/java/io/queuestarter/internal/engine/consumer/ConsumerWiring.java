@@ -71,11 +71,11 @@ public final class ConsumerWiring {
 		Consumer<byte[], byte[]> consumer = combined.proxy();
 		Positions positions = new Positions(consumer);
 		FetchFlowControl flowControl = intake.flowControl();
-		RecreatedTopicDetector recreatedTopics = new RecreatedTopicDetector(queue.topicIds());
+		RecreatedTopicDetector recreatedTopics = new RecreatedTopicDetector(queue.shared().topicIds());
 		DeniedTopics deniedTopics = new DeniedTopics(consumer);
 		RetentionLoss retentionLoss = new RetentionLoss(combined::consumerOf, positions, flowControl,
 				intake.counts().lost(), time.nanoTime());
-		CrashSearch crashSearch = new CrashSearch(queue.crashHost());
+		CrashSearch crashSearch = new CrashSearch(queue.shared().crashHost());
 		SidePartitions sidePartitions = new SidePartitions(queue, combined);
 		SideCatchUp sideCatchUp = new SideCatchUp(queue, consumer, intake, time.nanoTime());
 		PartitionStarter starter = new PartitionStarter(queue, consumer, time, intake, recreatedTopics, crashSearch,
@@ -96,7 +96,8 @@ public final class ConsumerWiring {
 		// polled records of the other partitions.
 		PollSteps duringLateCalls = new PollSteps(queue.id(), time, membership, views);
 		PartitionRevoker revoker = new PartitionRevoker(queue,
-				new LastCommit(queue.id(), consumer, queue.metadataLimit(), time, committer.schedule()::isInFlight),
+				new LastCommit(queue.id(), consumer, queue.shared().metadataLimit(), time,
+						committer.schedule()::isInFlight),
 				time, signal, recreatedTopics, crashSearch, new LateCalls(queue, time, signal, duringLateCalls::run));
 		RebalanceHandler rebalances = new RebalanceHandler(queue, consumer, intake, sidePartitions, starter, revoker,
 				pauses, views::take);
@@ -113,7 +114,7 @@ public final class ConsumerWiring {
 
 				// 2. Check ownership, because no record may start in a partition of another instance.
 				membership,
-				PollStep.of(rebalances::updateSidePartitions, (now) -> PollStep.NO_DEADLINE, sidePartitions::endAll),
+				rebalances,
 
 				// 3. Learn what the brokers have changed, and start partitions whose commit has become
 				// known. No later step may use or commit the old offsets of a recreated topic.

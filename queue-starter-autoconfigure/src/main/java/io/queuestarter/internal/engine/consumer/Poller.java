@@ -75,7 +75,9 @@ final class Poller {
 		boolean isAllPaused = this.flowControl.isAllPaused();
 		long wanted = Math.min(dueNanos, isAllPaused ? limitNanos : Math.min(limitNanos, limitOfReader));
 		long longest = Math.max(wanted, Math.min(limitNanos, this.commits.nanosLeftOfInterval(nowNanos)));
-		return this.queue.pollBudget().poll(wanted, (nanos) -> pollOrWait(Math.min(nanos, longest), isAllPaused));
+		return this.queue.shared()
+			.pollBudget()
+			.poll(wanted, (nanos) -> pollOrWait(Math.min(nanos, longest), isAllPaused));
 	}
 
 	/**

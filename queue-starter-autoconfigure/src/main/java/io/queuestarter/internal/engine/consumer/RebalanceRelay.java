@@ -62,7 +62,7 @@ final class RebalanceRelay implements ConsumerRebalanceListener {
 	public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
 		this.assignment = null;
 		RebalanceHandler rebalances = parts().rebalances();
-		if (parts().queue().revokesBeforeCommit()) {
+		if (parts().queue().settings().revokesBeforeCommit()) {
 			rebalances.revoked(partitions, () -> revokeBeforeCommit(partitions));
 		}
 		else {
@@ -121,7 +121,7 @@ final class RebalanceRelay implements ConsumerRebalanceListener {
 	 */
 	void leave() {
 		this.queueConsumer.leave(() -> {
-			if (parts().queue().revokesBeforeCommit() && this.listener != null) {
+			if (parts().queue().settings().revokesBeforeCommit() && this.listener != null) {
 				List<TopicPartition> assigned = List.copyOf(parts().member().assignment());
 				if (!assigned.isEmpty()) {
 					revokeBeforeCommit(assigned);

@@ -19,7 +19,6 @@ import java.util.function.ToIntFunction;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.apache.kafka.clients.consumer.Consumer;
-import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
@@ -34,15 +33,15 @@ import io.queuestarter.internal.engine.admission.LetterTurns;
 import io.queuestarter.internal.engine.consumer.ConsumerWiring;
 import io.queuestarter.internal.engine.consumer.QueueConsumer;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
-import io.queuestarter.internal.engine.consumer.client.PollBudget;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
 import io.queuestarter.internal.engine.consumer.host.LogBounds;
 import io.queuestarter.internal.engine.consumer.host.MetadataLimit;
 import io.queuestarter.internal.engine.consumer.host.OffsetReset;
 import io.queuestarter.internal.engine.consumer.host.PartitionMemory;
-import io.queuestarter.internal.engine.consumer.host.ResetPartitions;
+import io.queuestarter.internal.engine.consumer.host.PollLoopSettings;
 import io.queuestarter.internal.engine.consumer.host.SessionPolicy;
-import io.queuestarter.internal.engine.consumer.host.SkippedCopies;
+import io.queuestarter.internal.engine.consumer.host.SharedState;
+import io.queuestarter.internal.engine.consumer.host.StartEvents;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.IntakeLimits;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
@@ -83,13 +82,9 @@ final class Consumers implements ConsumerHost {
 
 	private final TimeSource time;
 
-	private final TopicIdTracker topicIds;
+	private final PollLoopSettings loopSettings;
 
-	private final PartitionMemory memory = new PartitionMemory();
-
-	private final MetadataLimit metadataLimit = new MetadataLimit();
-
-	private final Handovers handovers;
+	private final SharedState shared;
 
 	private final QueueRuntime runtime;
 
@@ -146,8 +141,6 @@ final class Consumers implements ConsumerHost {
 	 */
 	private final AtomicInteger endedSearches = new AtomicInteger();
 
-	private final CrashHost crashHost;
-
 	private final ActiveFindings findings;
 
 	private final Supplier<CompletableFuture<GroupDescription>> group;
@@ -166,19 +159,33 @@ final class Consumers implements ConsumerHost {
 		this.topics = topics;
 		this.time = queue.time();
 		this.group = () -> queue.cluster().groups().apply(queue.group());
-		this.topicIds = new TopicIdTracker(settings.id(), queue.cluster().topicDescriptions());
-		this.handovers = new Handovers(settings.id(), this.time, () -> runtime.randomness().newId());
+		this.loopSettings = loopSettingsOf(settings);
 		this.runtime = runtime;
 		this.moveLogLimit = new LogLimit(this.time::nanoTime);
 		this.pauses = new PausesAndLimits(lanes.engines(), this::records, this.time);
 		this.events = queue.events();
-		this.crashHost = new CrashHost(settings.id(), lanes.sum((engine) -> engine.dispatcher().size()),
+		CrashHost crashHost = new CrashHost(settings.id(), lanes.sum((engine) -> engine.dispatcher().size()),
 				settings.properties().ledger().commitInterval().toNanos(), runtime.suspectLock(),
 				lanes::deadLetterCrashing, queue.isOutOfMemory(), this.endedSearches::get, this::watchHeap,
 				new Evictions());
+		this.shared = new SharedState(new TopicIdTracker(settings.id(), queue.cluster().topicDescriptions()),
+				new PartitionMemory(), new Handovers(settings.id(), this.time, () -> runtime.randomness().newId()),
+				new MetadataLimit(), runtime.pollBudget(),
+				settings.properties().retry().crashSearch() ? crashHost : null);
 		this.findings = queue.findings();
 		this.starvationGuard = new StarvationGuard(settings.id(), settings.properties().priority(), this::roleOf,
 				lanes.engines());
+	}
+
+	/**
+	 * An adopted listener takes the wait in a rebalance from its container, and may still
+	 * acknowledge records in its rebalance listener.
+	 */
+	private static PollLoopSettings loopSettingsOf(QueueSettings settings) {
+		Duration drainTimeout = settings.properties().shutdown().drainTimeout();
+		QueueSettings.Adopted adopted = settings.adopted();
+		return new PollLoopSettings(settings.properties().ledger().commitInterval(), drainTimeout,
+				(adopted != null) ? adopted.rebalanceTimeout() : drainTimeout, adopted != null);
 	}
 
 	private void watchHeap(boolean startsLow) {
@@ -268,8 +275,9 @@ final class Consumers implements ConsumerHost {
 	 * first, because a recreated topic must not get the old offsets.
 	 */
 	void renewCommits() {
-		this.topicIds.awaitAll(partitions().stream().map((view) -> view.partition().topic()).distinct().toList(),
-				Duration.ofSeconds(3));
+		this.shared.topicIds()
+			.awaitAll(partitions().stream().map((view) -> view.partition().topic()).distinct().toList(),
+					Duration.ofSeconds(3));
 		this.all.forEach((consumer) -> consumer.parts().committer().renew());
 	}
 
@@ -353,37 +361,18 @@ final class Consumers implements ConsumerHost {
 	}
 
 	@Override
-	public Duration commitInterval() {
-		return this.settings.properties().ledger().commitInterval();
+	public PollLoopSettings settings() {
+		return this.loopSettings;
 	}
 
 	@Override
-	public Duration drainTimeout() {
-		return this.settings.properties().shutdown().drainTimeout();
-	}
-
-	/**
-	 * How long a rebalance waits for running calls. An adopted listener takes this time
-	 * from its container.
-	 */
-	@Override
-	public Duration rebalanceTimeout() {
-		QueueSettings.Adopted adopted = this.settings.adopted();
-		return (adopted != null) ? adopted.rebalanceTimeout() : drainTimeout();
-	}
-
-	/**
-	 * Whether the application's rebalance listener runs before the last commit. It does
-	 * for an adopted listener, which may still acknowledge records there.
-	 */
-	@Override
-	public boolean revokesBeforeCommit() {
-		return this.settings.adopted() != null;
+	public SharedState shared() {
+		return this.shared;
 	}
 
 	@Override
-	public Handovers handovers() {
-		return this.handovers;
+	public StartEvents startEvents() {
+		return this.events.get();
 	}
 
 	/**
@@ -406,11 +395,6 @@ final class Consumers implements ConsumerHost {
 		if (limiter != null) {
 			limiter.waitBehindWorkers(maxNanos);
 		}
-	}
-
-	@Override
-	public PollBudget pollBudget() {
-		return this.runtime.pollBudget();
 	}
 
 	@Override
@@ -443,21 +427,6 @@ final class Consumers implements ConsumerHost {
 	public boolean tracksEarlierRuns() {
 		return this.settings.inbox() == null
 				&& this.lanes.engines().stream().anyMatch((engine) -> engine.parts().maxAge() != null);
-	}
-
-	@Override
-	public void startsFrom(Collection<TopicPartition> partitions, Map<TopicPartition, OffsetAndMetadata> commits) {
-		this.events.get().startsFrom(partitions, commits);
-	}
-
-	@Override
-	public List<SkippedCopies> copiesToSkip(Set<String> sources, boolean skipsBacklog) {
-		return this.events.get().copiesToSkip(sources, skipsBacklog);
-	}
-
-	@Override
-	public Map<TopicPartition, OffsetAndMetadata> skipMergedCopies(ResetPartitions reset) {
-		return this.events.get().skipMergedCopies(reset);
 	}
 
 	/** Any consumer takes the letters of a partition that another instance owns. */
@@ -538,26 +507,6 @@ final class Consumers implements ConsumerHost {
 	@Override
 	public SideTopics sideTopics() {
 		return this.topics.sideTopics();
-	}
-
-	@Override
-	public TopicIdTracker topicIds() {
-		return this.topicIds;
-	}
-
-	@Override
-	public PartitionMemory memory() {
-		return this.memory;
-	}
-
-	@Override
-	public MetadataLimit metadataLimit() {
-		return this.metadataLimit;
-	}
-
-	@Override
-	public @Nullable CrashHost crashHost() {
-		return this.settings.properties().retry().crashSearch() ? this.crashHost : null;
 	}
 
 	@Override

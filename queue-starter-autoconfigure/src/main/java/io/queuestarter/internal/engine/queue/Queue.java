@@ -286,7 +286,7 @@ public final class Queue {
 	}
 
 	public Handovers handovers() {
-		return this.consumers.handovers();
+		return this.consumers.shared().handovers();
 	}
 
 	/**
@@ -462,7 +462,7 @@ public final class Queue {
 	 * Topic ids, which reveal topics that were deleted and created again.
 	 */
 	public TopicIdTracker topicIds() {
-		return this.consumers.topicIds();
+		return this.consumers.shared().topicIds();
 	}
 
 	/** The rate limits of all lanes. */

@@ -38,13 +38,8 @@ public interface PollStep {
 	default void close() {
 	}
 
-	/** A step that holds nothing. */
+	/** A step with a deadline. */
 	static PollStep of(PollStep run, LongUnaryOperator nanosUntilDue) {
-		return of(run, nanosUntilDue, run::close);
-	}
-
-	/** A step of the given three methods. */
-	static PollStep of(PollStep run, LongUnaryOperator nanosUntilDue, Runnable close) {
 		return new PollStep() {
 
 			@Override
@@ -59,7 +54,7 @@ public interface PollStep {
 
 			@Override
 			public void close() {
-				close.run();
+				run.close();
 			}
 
 		};

@@ -25,14 +25,19 @@ import io.queuestarter.internal.engine.consumer.ConsumerProxyHandler;
 import io.queuestarter.internal.engine.consumer.ConsumerWiring;
 import io.queuestarter.internal.engine.consumer.IntakeListener;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
+import io.queuestarter.internal.engine.consumer.client.PollBudget;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
 import io.queuestarter.internal.engine.consumer.host.LogBounds;
+import io.queuestarter.internal.engine.consumer.host.MetadataLimit;
 import io.queuestarter.internal.engine.consumer.host.OffsetReset;
 import io.queuestarter.internal.engine.consumer.host.PartitionMemory;
+import io.queuestarter.internal.engine.consumer.host.PollLoopSettings;
+import io.queuestarter.internal.engine.consumer.host.SharedState;
 import io.queuestarter.internal.engine.consumer.topicid.TopicIdTracker;
 import io.queuestarter.internal.engine.deferred.Deferring;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.handover.Handovers;
 import io.queuestarter.internal.engine.outage.Circuit;
 import io.queuestarter.internal.engine.reread.Readers;
 import io.queuestarter.internal.engine.room.BacklogStrategies;
@@ -83,9 +88,11 @@ final class EngineArm implements Arm {
 
 		private final Stages stages;
 
-		private final TopicIdTracker topicIds = new TopicIdTracker(id(), null);
+		private final PollLoopSettings settings = new PollLoopSettings(Duration.ofMillis(500), Duration.ofSeconds(1),
+				Duration.ofSeconds(1), false);
 
-		private final PartitionMemory memory = new PartitionMemory();
+		private final SharedState shared = new SharedState(new TopicIdTracker(id(), null), new PartitionMemory(),
+				new Handovers(id(), TimeSource.SYSTEM, () -> "handover"), new MetadataLimit(), new PollBudget(1), null);
 
 		Engine(Scenario scenario, Consumer<byte[], byte[]> kafka, Probe probe, Workers workers,
 				ScheduledExecutorService timer) {
@@ -152,28 +159,18 @@ final class EngineArm implements Arm {
 		}
 
 		@Override
-		public Duration commitInterval() {
-			return Duration.ofMillis(500);
+		public PollLoopSettings settings() {
+			return this.settings;
 		}
 
 		@Override
-		public Duration drainTimeout() {
-			return Duration.ofSeconds(1);
+		public SharedState shared() {
+			return this.shared;
 		}
 
 		@Override
 		public SideTopics sideTopics() {
 			return Stages.SIDE_TOPICS;
-		}
-
-		@Override
-		public TopicIdTracker topicIds() {
-			return this.topicIds;
-		}
-
-		@Override
-		public PartitionMemory memory() {
-			return this.memory;
 		}
 
 		@Override

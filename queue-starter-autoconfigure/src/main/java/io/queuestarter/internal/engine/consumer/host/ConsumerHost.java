@@ -4,23 +4,18 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.ToIntFunction;
 
-import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.cluster.GroupDescription;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
 import io.queuestarter.internal.engine.consumer.client.PollBudget;
-import io.queuestarter.internal.engine.consumer.topicid.TopicIdTracker;
-import io.queuestarter.internal.engine.crash.CrashHost;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
-import io.queuestarter.internal.engine.delivery.handover.Handovers;
 import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 
@@ -28,43 +23,35 @@ import io.queuestarter.internal.engine.waiting.SideTopics;
  * What the poll loop of a Kafka consumer needs from its queue: settings, state that all
  * consumers of the queue share, and callbacks for the consumer's events. The queue
  * implements this interface, and turns the events into pauses, findings and its status.
- * The default methods switch their feature off, so that tests can run a consumer without
- * a whole queue.
+ * The default methods switch their feature off, so that tests and benchmarks can run a
+ * consumer without a whole queue.
  * <p>
- * <em>Thread-safe; never blocks</em>, except {@link #copiesToSkip},
- * {@link #skipMergedCopies} and {@link #waitBehindWorkers}.
+ * <em>Thread-safe; never blocks</em>, except {@link #waitBehindWorkers}.
  */
 public interface ConsumerHost {
 
 	/** Id of the queue. */
 	String id();
 
-	Duration commitInterval();
+	PollLoopSettings settings();
 
-	/** Maximum wait for records in flight when the queue stops. */
-	Duration drainTimeout();
+	SharedState shared();
 
-	/** Maximum wait for records in flight when partitions are revoked. */
-	default Duration rebalanceTimeout() {
-		return drainTimeout();
+	default Duration commitInterval() {
+		return settings().commitInterval();
 	}
 
-	/**
-	 * Whether the application's rebalance listener learns of a revocation before the last
-	 * commit, so that it can still acknowledge records. That is so for an adopted
-	 * listener.
-	 */
-	default boolean revokesBeforeCommit() {
-		return false;
+	default PollBudget pollBudget() {
+		return shared().pollBudget();
 	}
 
-	/**
-	 * The queue's handovers. A consumer that gives up a partition announces there which
-	 * calls still run, and a consumer that gets a partition learns there how the former
-	 * owner's calls have ended. Null only in tests.
-	 */
-	default @Nullable Handovers handovers() {
-		return null;
+	default MetadataLimit metadataLimit() {
+		return shared().metadataLimit();
+	}
+
+	default StartEvents startEvents() {
+		return new StartEvents() {
+		};
 	}
 
 	/**
@@ -75,11 +62,6 @@ public interface ConsumerHost {
 	 * no push queue.
 	 */
 	default void waitBehindWorkers(long maxNanos) {
-	}
-
-	/** The budget that all consumers of the process share. */
-	default PollBudget pollBudget() {
-		return new PollBudget(1);
 	}
 
 	/** The number of queues in the process. */
@@ -128,34 +110,6 @@ public interface ConsumerHost {
 	 */
 	default boolean tracksEarlierRuns() {
 		return false;
-	}
-
-	/**
-	 * Finds the old copies in side and schedule topics that the consumer must skip,
-	 * because their source topics start without a commit. A source is left out if the
-	 * group has a commit for it. Waits for the broker.
-	 * @param skipsBacklog whether the application has asked to skip old records; if not,
-	 * only finished copies in schedule topics are skipped
-	 */
-	default List<SkippedCopies> copiesToSkip(Set<String> sources, boolean skipsBacklog) {
-		return List.of();
-	}
-
-	/**
-	 * Skips the merged copies whose originals run again, in an ordered queue. Waits for
-	 * the broker.
-	 * @return the commits that it has stored for that
-	 */
-	default Map<TopicPartition, OffsetAndMetadata> skipMergedCopies(ResetPartitions reset) {
-		return Map.of();
-	}
-
-	/**
-	 * Reports the commits from which partitions start, before the consumer overwrites
-	 * them. The queue checks them, for example for an offset reset. A partition without a
-	 * commit has no entry, or the value null.
-	 */
-	default void startsFrom(Collection<TopicPartition> partitions, Map<TopicPartition, OffsetAndMetadata> commits) {
 	}
 
 	/**
@@ -208,25 +162,6 @@ public interface ConsumerHost {
 	 * that finding
 	 */
 	default void rereadFailed(String subject, @Nullable RuntimeException error) {
-	}
-
-	/** Tracks whether topics were deleted and recreated. */
-	TopicIdTracker topicIds();
-
-	/** Progress of partitions that were revoked from or lost by this instance. */
-	PartitionMemory memory();
-
-	/** The length of commit metadata that the brokers allow. */
-	default MetadataLimit metadataLimit() {
-		return new MetadataLimit();
-	}
-
-	/**
-	 * What the search for a record that crashes the process needs, or null if the search
-	 * is off.
-	 */
-	default @Nullable CrashHost crashHost() {
-		return null;
 	}
 
 	/**

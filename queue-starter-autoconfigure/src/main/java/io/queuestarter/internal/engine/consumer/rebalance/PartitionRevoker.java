@@ -29,7 +29,6 @@ import io.queuestarter.internal.engine.consumer.topicid.RecreatedTopicDetector;
 import io.queuestarter.internal.engine.crash.CrashSearch;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
-import io.queuestarter.internal.engine.delivery.handover.Handovers;
 import io.queuestarter.internal.engine.delivery.handover.KeptCalls;
 import io.queuestarter.internal.engine.delivery.range.AwaitedCalls;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
@@ -132,9 +131,8 @@ public final class PartitionRevoker {
 	 * Call it after the consumer has left its group.
 	 */
 	public void endKeptCalls() {
-		Handovers handovers = this.queue.handovers();
-		if (handovers != null && this.leaving != null) {
-			this.leaving.endKeptCalls(handovers);
+		if (this.leaving != null) {
+			this.leaving.endKeptCalls(this.queue.shared().handovers());
 		}
 	}
 
@@ -158,7 +156,7 @@ public final class PartitionRevoker {
 		partitions.forEach((partition) -> partition.ranges().forEachOutstanding(Delivery::release));
 		partitions.forEach((partition) -> partition.ranges().advance());
 		this.recreatedTopics.stamp(partitions);
-		partitions.forEach(this.queue.memory()::rememberLost);
+		partitions.forEach(this.queue.shared().memory()::rememberLost);
 		this.lastCommit.lost(all);
 		this.noLongerOwned.addAll(all);
 		if (!partitions.isEmpty()) {
@@ -181,8 +179,8 @@ public final class PartitionRevoker {
 		while (true) {
 			copied.stream().filter((delivery) -> delivery.state() != DeliveryState.COPYING).forEach(Delivery::release);
 			copied.removeIf(Delivery::isEnded);
-			if (copied.isEmpty()
-					|| this.time.nanoTime() - start >= Math.min(COPY_NANOS, this.queue.drainTimeout().toNanos())) {
+			if (copied.isEmpty() || this.time.nanoTime() - start >= Math.min(COPY_NANOS,
+					this.queue.settings().drainTimeout().toNanos())) {
 				return;
 			}
 			this.signal.await(Drain.CHECK_NANOS);
@@ -197,7 +195,8 @@ public final class PartitionRevoker {
 	 */
 	private Drain drainAndCommit(List<OwnedPartition> partitions, boolean isLeaving, Runnable afterCalls) {
 		Drain drain = new Drain(this.queue.id(), partitions,
-				isLeaving ? this.queue.drainTimeout() : this.queue.rebalanceTimeout(), this.time, this.signal);
+				isLeaving ? this.queue.settings().drainTimeout() : this.queue.settings().rebalanceTimeout(), this.time,
+				this.signal);
 		KeptCalls kept = drain.awaitCallsOr(() -> drain.elapsedNanos() >= QUICK_NANOS)
 				? announce(partitions, drain.calls(), isLeaving) : null;
 		boolean keepsCalls = drain.awaitCallsOr(() -> kept != null && kept.isAnnounced());
@@ -221,7 +220,7 @@ public final class PartitionRevoker {
 			drain.cancel(() -> {
 			});
 			partitions.forEach((partition) -> partition.ranges().advance());
-			partitions.forEach((partition) -> this.queue.memory().remember(partition, false));
+			partitions.forEach((partition) -> this.queue.shared().memory().remember(partition, false));
 		}
 		return drain;
 	}
@@ -232,12 +231,12 @@ public final class PartitionRevoker {
 	 */
 	private @Nullable KeptCalls announce(List<OwnedPartition> partitions, List<Delivery> unfinished,
 			boolean isLeaving) {
-		Handovers handovers = this.queue.handovers();
 		boolean isPossible = this.queue.mayKeepCalls()
 				&& unfinished.stream().anyMatch((delivery) -> delivery.state() == DeliveryState.IN_FLIGHT)
 				&& partitions.stream().allMatch(this::allowsHandover);
-		KeptCalls kept = (handovers != null && isPossible)
-				? handovers.announce(unfinished, this.recreatedTopics::identityOf, isLeaving) : null;
+		KeptCalls kept = isPossible
+				? this.queue.shared().handovers().announce(unfinished, this.recreatedTopics::identityOf, isLeaving)
+				: null;
 		if (kept != null) {
 			this.crashSearch.keepSuspectsFrom(kept);
 		}
@@ -269,7 +268,7 @@ public final class PartitionRevoker {
 		Map<TopicPartition, OffsetAndMetadata> commit = CommitSchedule.toSend(changes);
 		// Remember the progress before the commit, because some partitions may be
 		// assigned again during it.
-		partitions.forEach((partition) -> this.queue.memory().remember(partition, false));
+		partitions.forEach((partition) -> this.queue.shared().memory().remember(partition, false));
 		int failures = this.lastCommit.failures();
 		if (isLeaving) {
 			this.lastCommit.beforeLeaving(commit);

@@ -176,9 +176,9 @@ public final class PartitionStarter {
 			return false;
 		}
 		forget(partitions);
-		this.queue.startsFrom(partitions, found);
+		this.queue.startEvents().startsFrom(partitions, found);
 		Set<TopicPartition> fromBeginning = this.recreatedTopics.assigned(partitions, committed,
-				this.queue.memory()::wasLost);
+				this.queue.shared().memory()::wasLost);
 		long restored = 0;
 		for (TopicPartition partition : partitions) {
 			OffsetAndMetadata commit = committed.get(partition);
@@ -253,8 +253,11 @@ public final class PartitionStarter {
 			return found;
 		}
 		Map<TopicPartition, OffsetAndMetadata> all = new HashMap<>(found);
-		all.putAll(this.queue.skipMergedCopies(new ResetPartitions(sources, found, this.consumer,
-				(side) -> this.intake.partition(side) != null, this.queue.memory(), this.queue.metadataLimit())));
+		all.putAll(
+				this.queue.startEvents()
+					.skipMergedCopies(new ResetPartitions(sources, found, this.consumer,
+							(side) -> this.intake.partition(side) != null, this.queue.shared().memory(),
+							this.queue.shared().metadataLimit())));
 		return all;
 	}
 
@@ -378,8 +381,8 @@ public final class PartitionStarter {
 				.filter((text) -> text.stamp().fits(this.recreatedTopics.identityOf(partition), partition.partition()))
 				.ifPresent((text) -> owned.ranges().commit().inheritPauses(text.pauses()));
 		}
-		Handovers handovers = this.queue.handovers();
-		if (progress.mark() instanceof HandoverMark handover && handovers != null) {
+		if (progress.mark() instanceof HandoverMark handover) {
+			Handovers handovers = this.queue.shared().handovers();
 			owned.ranges()
 				.setAwaitedCalls(
 						handovers.await(handover, this.recreatedTopics.identityOf(partition), partition.partition()));

@@ -16,13 +16,14 @@ import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
+import io.queuestarter.internal.engine.step.PollStep;
 
 /**
  * Starts and ends the partitions of one consumer when they are assigned, revoked or lost.
  * The owner of a source partition also reads its side and schedule partitions, so these
  * end together with it. <em>Consumer thread only.</em>
  */
-public final class RebalanceHandler {
+public final class RebalanceHandler implements PollStep {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(RebalanceHandler.class);
 
@@ -59,8 +60,14 @@ public final class RebalanceHandler {
 	 * Starts and ends side and schedule partitions, if those that this consumer should
 	 * read have changed.
 	 */
-	public void updateSidePartitions(long nowNanos) {
+	@Override
+	public void run(long nowNanos) {
 		this.sidePartitions.applyPlacement(this::revoked, this::begin, nowNanos);
+	}
+
+	@Override
+	public void close() {
+		this.sidePartitions.endAll();
 	}
 
 	/** Begins partitions whose committed offsets could not be read so far. */
@@ -140,7 +147,7 @@ public final class RebalanceHandler {
 	public void revoked(Collection<TopicPartition> revoked, Runnable afterCalls) {
 		List<TopicPartition> partitions = this.sidePartitions.withSidePartitions(OrderedCopy.of(revoked));
 		try {
-			this.revoker.revoked(close(partitions), partitions, afterCalls);
+			this.revoker.revoked(closePartitions(partitions), partitions, afterCalls);
 		}
 		finally {
 			ended(partitions);
@@ -150,7 +157,7 @@ public final class RebalanceHandler {
 	/** Drops partitions that another member may already own. */
 	public void lost(Collection<TopicPartition> lost) {
 		List<TopicPartition> partitions = this.sidePartitions.withSidePartitions(OrderedCopy.of(lost));
-		this.revoker.lost(close(partitions), partitions);
+		this.revoker.lost(closePartitions(partitions), partitions);
 		ended(partitions);
 	}
 
@@ -167,7 +174,7 @@ public final class RebalanceHandler {
 			if (this.queue.marksPauses()) {
 				this.starter.notePositions(positions);
 			}
-			this.revoker.leave(close(all), afterCalls);
+			this.revoker.leave(closePartitions(all), afterCalls);
 			this.snapshot.run();
 		}
 		catch (RuntimeException ex) {
@@ -185,7 +192,7 @@ public final class RebalanceHandler {
 		}
 	}
 
-	private List<OwnedPartition> close(Collection<TopicPartition> partitions) {
+	private List<OwnedPartition> closePartitions(Collection<TopicPartition> partitions) {
 		return partitions.stream().map(this.intake::close).filter(Objects::nonNull).toList();
 	}
 

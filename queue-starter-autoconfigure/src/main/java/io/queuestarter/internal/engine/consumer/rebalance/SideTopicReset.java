@@ -72,7 +72,7 @@ final class SideTopicReset {
 			// Resolves the lazy seek to the end now, so that records which arrive during
 			// the search for copies still run.
 			partitions.forEach((partition) -> this.consumer.position(partition, TIMEOUT));
-			this.queue.copiesToSkip(sources, true).forEach(this::skip);
+			this.queue.startEvents().copiesToSkip(sources, true).forEach(this::skip);
 		}
 		catch (KafkaException | QueueException | IllegalStateException ex) {
 			LOGGER.warn(
@@ -85,7 +85,7 @@ final class SideTopicReset {
 	}
 
 	private void skip(SkippedCopies copies) {
-		this.queue.metadataLimit().commitSync(this.consumer, copies.commits(), TIMEOUT);
+		this.queue.shared().metadataLimit().commitSync(this.consumer, copies.commits(), TIMEOUT);
 		LOGGER.warn(
 				"Queue '{}' has no commit for '{}', and auto.offset.reset skips its old records. So it also skips {} copies in the side and schedule topics, whether they have run or not. Records that wait for their time and still run: {}",
 				this.queue.id(), copies.source(), copies.skipped(), copies.kept());
@@ -105,8 +105,8 @@ final class SideTopicReset {
 			return;
 		}
 		try {
-			for (SkippedCopies copies : this.queue.copiesToSkip(sources, false)) {
-				this.queue.metadataLimit().commitSync(this.consumer, copies.commits(), TIMEOUT);
+			for (SkippedCopies copies : this.queue.startEvents().copiesToSkip(sources, false)) {
+				this.queue.shared().metadataLimit().commitSync(this.consumer, copies.commits(), TIMEOUT);
 				LOGGER.info(
 						"Queue '{}' has no commit for '{}'. In the schedule topic, it skips {} copies whose records have moved on, and keeps {}",
 						this.queue.id(), copies.source(), copies.skipped(), copies.kept());

@@ -114,12 +114,13 @@ record StoredProgress(ConsumerHost queue, Consumer<?, ?> consumer, Intake intake
 			}
 		});
 		this.recreatedTopics.identify(skipping);
-		skipping.forEach((partition) -> this.queue.memory()
+		skipping.forEach((partition) -> this.queue.shared()
+			.memory()
 			.forgetUnlessFrom(partition, this.recreatedTopics.shortIdOf(partition)));
 	}
 
 	private @Nullable Progress recall(TopicPartition partition, OffsetAndMetadata committed) {
-		return this.queue.memory().recall(partition, committed, this.recreatedTopics.incarnationOf(partition));
+		return this.queue.shared().memory().recall(partition, committed, this.recreatedTopics.incarnationOf(partition));
 	}
 
 	/**
@@ -170,7 +171,7 @@ record StoredProgress(ConsumerHost queue, Consumer<?, ?> consumer, Intake intake
 	 * cluster has no commit either.
 	 */
 	Progress recallUncommitted(TopicPartition partition) {
-		PartitionMemory.Uncommitted known = this.queue.memory().takeUncommitted(partition);
+		PartitionMemory.Uncommitted known = this.queue.shared().memory().takeUncommitted(partition);
 		// If old records are skipped, only the memory knows where the partition began.
 		return (known != null && (mayTrustMemory(partition) || this.reset.skipsOldRecords())
 				&& this.recreatedTopics.isSameTopic(partition, known.topicId(), known.incarnation())) ? known.progress()

@@ -35,12 +35,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.cluster.PendingDescriptions;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
+import io.queuestarter.internal.engine.consumer.client.PollBudget;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
 import io.queuestarter.internal.engine.consumer.host.LogBounds;
+import io.queuestarter.internal.engine.consumer.host.MetadataLimit;
 import io.queuestarter.internal.engine.consumer.host.PartitionMemory;
+import io.queuestarter.internal.engine.consumer.host.PollLoopSettings;
+import io.queuestarter.internal.engine.consumer.host.SharedState;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.IntakeCounts;
 import io.queuestarter.internal.engine.consumer.intake.IntakeLimits;
@@ -50,6 +55,7 @@ import io.queuestarter.internal.engine.consumer.topicid.RecreatedTopicDetector;
 import io.queuestarter.internal.engine.consumer.topicid.TopicIdTracker;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.handover.Handovers;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
 import io.queuestarter.internal.engine.delivery.range.Progress;
@@ -393,14 +399,14 @@ class CommitterTests {
 
 		private @Nullable String problem;
 
+		private final PollLoopSettings settings = new PollLoopSettings(INTERVAL, Duration.ZERO, Duration.ZERO, false);
+
+		private final SharedState shared = new SharedState(new TopicIdTracker(id(), null), new PartitionMemory(),
+				new Handovers(id(), TimeSource.SYSTEM, () -> "handover"), new MetadataLimit(), new PollBudget(1), null);
+
 		@Override
 		public String id() {
 			return "orders";
-		}
-
-		@Override
-		public Duration commitInterval() {
-			return INTERVAL;
 		}
 
 		@Override
@@ -409,22 +415,17 @@ class CommitterTests {
 		}
 
 		@Override
-		public Duration drainTimeout() {
-			throw new UnsupportedOperationException();
+		public PollLoopSettings settings() {
+			return this.settings;
+		}
+
+		@Override
+		public SharedState shared() {
+			return this.shared;
 		}
 
 		@Override
 		public SideTopics sideTopics() {
-			throw new UnsupportedOperationException();
-		}
-
-		@Override
-		public TopicIdTracker topicIds() {
-			throw new UnsupportedOperationException();
-		}
-
-		@Override
-		public PartitionMemory memory() {
 			throw new UnsupportedOperationException();
 		}
 
