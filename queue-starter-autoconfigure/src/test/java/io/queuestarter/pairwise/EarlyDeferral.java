@@ -27,7 +27,7 @@ final class EarlyDeferral {
 	static int deferKeys(Queue queue) {
 		Map<Object, List<Delivery>> byKey = new LinkedHashMap<>();
 		queue.records().forEach((open) -> open.forEach((delivery) -> {
-			if (delivery.isDeferrable() && !delivery.isDeferred() && !delivery.isEnded()) {
+			if (delivery.isDeferrable() && !delivery.isInBacklog() && !delivery.isEnded()) {
 				byKey.computeIfAbsent(delivery.orderKey(), (key) -> new ArrayList<>()).add(delivery);
 			}
 		}));

@@ -126,7 +126,7 @@ class RetryInOrderTests {
 			trip.isPoison = number == 0;
 		});
 		this.world.run(5_000);
-		assertThat(open().stream().anyMatch(Delivery::isDeferred)).isEqualTo(state.equals("deferred"));
+		assertThat(open().stream().anyMatch(Delivery::isInBacklog)).isEqualTo(state.equals("deferred"));
 	}
 
 	private Trip schedule(long inMillis) {

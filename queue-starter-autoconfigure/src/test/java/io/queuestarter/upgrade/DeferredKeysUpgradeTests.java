@@ -223,7 +223,7 @@ class DeferredKeysUpgradeTests {
 		awaitBooked(LedgerWorker.FAILING);
 		RigService.patiently().untilAsserted(() -> {
 			OffsetAndMetadata commit = Broker.committed(this.topic, this.topic, 0);
-			assertThat(AckedSetCodec.decode(commit.offset(), commit.metadata()).orElseThrow().deferredRecords())
+			assertThat(AckedSetCodec.decode(commit.offset(), commit.metadata()).orElseThrow().recordsInBacklogs())
 				.isEqualTo((long) LedgerWorker.FAILING * this.entries);
 		});
 	}

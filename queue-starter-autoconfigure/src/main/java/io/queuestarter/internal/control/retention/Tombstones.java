@@ -19,10 +19,10 @@ import io.queuestarter.internal.control.browse.scan.Scan;
 import io.queuestarter.internal.control.browse.scan.ScanDecision;
 import io.queuestarter.internal.control.browse.scan.StoppedBy;
 import io.queuestarter.internal.control.retention.PartitionExpiry.Waiting;
-import io.queuestarter.internal.engine.deferred.DeferredBacklog;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.Digests;
+import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
@@ -72,7 +72,7 @@ final class Tombstones {
 		Set<Long> inMemory = new HashSet<>();
 		waiting.records().forEach((record) -> inMemory.add(record.offset()));
 		Predicate<Tombstone> isUnfinished = (tombstone) -> tombstone.offset() >= firstUnread
-				|| inMemory.contains(tombstone.offset()) || isDeferred(tombstone, waiting);
+				|| inMemory.contains(tombstone.offset()) || isInBacklog(tombstone, waiting);
 		this.unfinished.values().removeIf(isUnfinished.negate());
 		if (from >= to || this.unfinished.size() >= MAX_TOMBSTONES) {
 			return;
@@ -102,8 +102,8 @@ final class Tombstones {
 		return isNeeded;
 	}
 
-	private static boolean isDeferred(Tombstone tombstone, Waiting waiting) {
-		DeferredBacklog backlog = waiting.records().deferredBacklog(tombstone.digest());
+	private static boolean isInBacklog(Tombstone tombstone, Waiting waiting) {
+		BacklogStrategy.Backlog backlog = waiting.records().backlogOf(tombstone.digest());
 		return backlog != null && backlog.from() <= tombstone.offset();
 	}
 

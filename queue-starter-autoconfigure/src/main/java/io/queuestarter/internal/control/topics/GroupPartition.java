@@ -64,7 +64,7 @@ public record GroupPartition(String topic, int partition, @Nullable String reade
 	private static GroupPartition of(TopicPartition partition, @Nullable MemberDescription member,
 			@Nullable OffsetAndMetadata commit, long end) {
 		long finished = (commit != null) ? AckedSetCodec.decode(commit.offset(), commit.metadata())
-			.map((set) -> Math.max(0, set.below(end).settled().count() - set.deferredRecords()))
+			.map((set) -> Math.max(0, set.below(end).settled().count() - set.recordsInBacklogs()))
 			.orElse(0L) : 0;
 		return new GroupPartition(partition.topic(), partition.partition(),
 				(member != null) ? member.clientId() + " at " + member.host().replaceFirst("^/", "") : null,

@@ -80,7 +80,7 @@ final class AwaitedBacklog {
 			if (follower == newest && follower.move(DeliveryState.QUEUED, DeliveryState.DECIDING)) {
 				taken.add(follower);
 			}
-			else if (follower != newest && !follower.isDeferred() && park(follower)) {
+			else if (follower != newest && !follower.isInBacklog() && park(follower)) {
 				holdFirst(new Held(follower, newest.offset()));
 			}
 			else {

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
 import io.queuestarter.internal.engine.delivery.range.LostRecords;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.ledger.DeferredKey;
@@ -19,7 +20,7 @@ import io.queuestarter.internal.engine.ledger.DeferredKey;
  * which the partition's reader has <em>passed</em> one. <em>Consumer thread only</em>,
  * except where a method says otherwise.
  */
-public final class DeferredBacklog {
+public final class DeferredBacklog implements BacklogStrategy.Backlog {
 
 	/** Heap that a record takes besides its content. */
 	private static final int RECORD_BYTES = 300;
@@ -98,11 +99,12 @@ public final class DeferredBacklog {
 		this.awaited.awaitUpTo(this.last);
 	}
 
+	@Override
 	public long digest() {
 		return this.digest;
 	}
 
-	/** The offset of its first unfinished record, or a lower one. Thread-safe. */
+	@Override
 	public long from() {
 		return this.from;
 	}
@@ -129,7 +131,7 @@ public final class DeferredBacklog {
 		return (this.bytes == 0 || this.bytes < maxBytes) && !this.range.memory().isReserveSpent();
 	}
 
-	/** The oldest record in memory, as of the last advance. Thread-safe. */
+	@Override
 	public @Nullable Delivery first() {
 		return this.inMemory.peekFirst();
 	}
@@ -258,12 +260,12 @@ public final class DeferredBacklog {
 		this.finished = finished() + ended;
 	}
 
-	/** Like {@link #recordsInLog()}, as of the last advance. Thread-safe. */
+	@Override
 	public long shownInLog() {
 		return this.shownInLog;
 	}
 
-	/** Number of records that have finished since the key was deferred. Thread-safe. */
+	@Override
 	public long finished() {
 		return this.finished;
 	}

@@ -13,12 +13,11 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.QueueSchedule;
-import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.Digests;
+import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
 import io.queuestarter.internal.engine.delivery.range.LostRecords;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
@@ -100,16 +99,11 @@ public final class DeferredKeys implements BacklogStrategy {
 		return (range.backlogs() instanceof DeferredKeys keys) ? keys : null;
 	}
 
-	/** The backlogs of a partition's deferred keys, if any. Thread-safe. */
-	public static List<DeferredBacklog> backlogsOf(PartitionRange range) {
-		return (range.backlogs() instanceof DeferredKeys keys) ? keys.all : List.of();
-	}
-
 	/**
 	 * Whether deferring its key covers a record. That must depend on the record alone.
 	 */
-	public static boolean isDeferrable(ConsumerRecord<byte[], byte[]> record) {
-		return LenientHeaders.last(record.headers(), QueueSchedule.HEADER) == null;
+	static boolean isDeferrable(ConsumerRecord<byte[], byte[]> record) {
+		return !Schedule.hasHeader(record);
 	}
 
 	/**
@@ -200,7 +194,7 @@ public final class DeferredKeys implements BacklogStrategy {
 
 	@Override
 	public boolean holdOr(Delivery delivery, Runnable enter) {
-		if (!isEmpty() && !delivery.isDeferred() && !delivery.isDeferrable() && delivery.orderKey() != null) {
+		if (!isEmpty() && !delivery.isInBacklog() && !delivery.isDeferrable() && delivery.orderKey() != null) {
 			long digest = DeliveryOrder.digestOf(delivery);
 			for (DeferredBacklog backlog : this.all) {
 				if (backlog.digest() == digest
@@ -226,7 +220,7 @@ public final class DeferredKeys implements BacklogStrategy {
 	@Override
 	public void dropIfBehindDropped(Delivery delivery) {
 		// The backlog of a deferred key limits its own memory.
-		if (!delivery.isDeferred()) {
+		if (!delivery.isInBacklog()) {
 			this.ofOtherKeys.dropIfBehindDropped(delivery);
 		}
 	}
@@ -246,29 +240,13 @@ public final class DeferredKeys implements BacklogStrategy {
 	}
 
 	@Override
-	public long from() {
-		return isEmpty() ? Long.MAX_VALUE
-				: this.all.stream().mapToLong(DeferredBacklog::from).min().orElse(Long.MAX_VALUE);
-	}
-
-	@Override
 	public Progress addTo(Progress ofLedger) {
 		return isEmpty() ? ofLedger : ofLedger.withDeferred(this.all.stream().map(DeferredBacklog::stored).toList());
 	}
 
 	@Override
-	public int size() {
-		return this.all.size();
-	}
-
-	@Override
 	public void forEachOutstanding(Consumer<? super Delivery> visitor) {
 		this.all.forEach((backlog) -> backlog.forEachOutstanding(visitor));
-	}
-
-	@Override
-	public boolean beginsAt(long offset) {
-		return this.all.stream().anyMatch((backlog) -> backlog.from() == offset);
 	}
 
 	@Override
@@ -291,7 +269,7 @@ public final class DeferredKeys implements BacklogStrategy {
 		return this.recordsTaken;
 	}
 
-	/** Thread-safe. */
+	@Override
 	public List<DeferredBacklog> all() {
 		return this.all;
 	}

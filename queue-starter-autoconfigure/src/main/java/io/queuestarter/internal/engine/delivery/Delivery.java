@@ -550,9 +550,9 @@ public final class Delivery extends DeliveryHistory {
 		return this.state == DeliveryState.WAITING && waitedFor(WaitReason.SCHEDULE);
 	}
 
-	/** Whether it is an unfinished record of a deferred key. */
-	public boolean isDeferred() {
-		return this.tracking == Tracking.DEFERRED_KEY;
+	/** Whether it is an unfinished record of a backlog outside the ledger. */
+	public boolean isInBacklog() {
+		return this.tracking == Tracking.BACKLOG;
 	}
 
 	/**
@@ -560,7 +560,7 @@ public final class Delivery extends DeliveryHistory {
 	 * @return {@code false} if it has ended, or was handed over before
 	 */
 	public boolean trackByKey() {
-		return TRACKING.compareAndSet(this, Tracking.LEDGER, Tracking.DEFERRED_KEY);
+		return TRACKING.compareAndSet(this, Tracking.LEDGER, Tracking.BACKLOG);
 	}
 
 	/** Notes the end of the record, and returns who has tracked it. */

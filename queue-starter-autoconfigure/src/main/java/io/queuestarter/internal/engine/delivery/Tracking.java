@@ -6,8 +6,8 @@ public enum Tracking {
 	/** The ledger of its range, in which it must be settled. */
 	LEDGER,
 
-	/** The backlog of its deferred key. In the ledger, its offset is settled already. */
-	DEFERRED_KEY,
+	/** A backlog in the log. In the ledger, its offset is settled already. */
+	BACKLOG,
 
 	/** The record has ended, so this no longer changes. */
 	ENDED

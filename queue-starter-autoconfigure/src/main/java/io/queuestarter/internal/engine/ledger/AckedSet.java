@@ -36,8 +36,13 @@ public record AckedSet(OffsetRanges settled, long startedEnd, List<Long> gapEnds
 		return this.deferred.stream().anyMatch((key) -> key.digest() == digest && key.from() <= offset);
 	}
 
+	/** Whether {@code settled} also has the offsets of unfinished records. */
+	public boolean hasBacklogs() {
+		return !this.deferred.isEmpty();
+	}
+
 	/** Roughly the number of records that the deferred keys cover. */
-	public long deferredRecords() {
+	public long recordsInBacklogs() {
 		return this.deferred.stream().mapToLong(DeferredKey::records).sum();
 	}
 

@@ -10,7 +10,6 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.internal.engine.deferred.DeferredKeys;
 import io.queuestarter.internal.engine.delivery.Digests;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.headers.RetryState;
@@ -75,8 +74,8 @@ final class RecordStatusResolver {
 	 */
 	@Nullable RecordStatus of(TopicPartition partition, ConsumerRecord<byte[], byte[]> record) {
 		long offset = record.offset();
-		boolean isDeferred = isDeferred(partition, record);
-		if (!isDeferred && isCommitted(partition, offset)) {
+		boolean isInBacklog = isInBacklog(partition, record);
+		if (!isInBacklog && isCommitted(partition, offset)) {
 			return null;
 		}
 		Group.Owned owner = this.owned.get(partition.toString());
@@ -98,7 +97,7 @@ final class RecordStatusResolver {
 						isScheduled ? due(record) : span.until(), instance, error);
 			}
 		}
-		if (isDeferred && offset >= status.listedTo() && status.isPolled(offset)) {
+		if (isInBacklog && offset >= status.listedTo() && status.isPolled(offset)) {
 			return new RecordStatus(State.WAITING, WaitReason.KEY, null, instance, null);
 		}
 		return (offset < status.listedTo()) ? null
@@ -111,12 +110,12 @@ final class RecordStatusResolver {
 	}
 
 	/**
-	 * Whether the commit names the record's key as deferred, so that its settled offsets
-	 * say nothing about the record.
+	 * Whether the commit names a backlog that covers the record, so that its settled
+	 * offsets say nothing about the record.
 	 */
-	private boolean isDeferred(TopicPartition partition, ConsumerRecord<byte[], byte[]> record) {
+	private boolean isInBacklog(TopicPartition partition, ConsumerRecord<byte[], byte[]> record) {
 		AckedSet progress = progressOf(partition);
-		return !progress.deferred().isEmpty() && DeferredKeys.isDeferrable(record)
+		return progress.hasBacklogs() && !Schedule.hasHeader(record)
 				&& progress.covers(Digests.ofKey(record.key()), record.offset());
 	}
 

@@ -133,7 +133,7 @@ class DeferredKeysTextTests {
 		assertThat(set.covers(BUSY.digest(), 90_000)).isTrue();
 		assertThat(set.covers(BUSY.digest(), 89_999)).isFalse();
 		assertThat(set.covers(43, 90_000)).isFalse();
-		assertThat(set.deferredRecords()).isEqualTo(70_003);
+		assertThat(set.recordsInBacklogs()).isEqualTo(70_003);
 	}
 
 	@Test

@@ -80,15 +80,13 @@ public final class ListenerProgress {
 
 	/**
 	 * As in the listener, a damaged or mirrored list of offsets does not count. Neither
-	 * does one with deferred keys, because it lists their unfinished letters, too.
+	 * does one with backlogs, because it lists their unfinished letters, too.
 	 */
 	private static Resolved read(OffsetAndMetadata commit, TopicState topic, TopicPartition partition) {
-		return new Resolved(commit.offset(),
-				AckedSetText.read(commit.offset(), commit.metadata())
-					.filter((text) -> text.set().deferred().isEmpty()
-							&& text.stamp().fits(topic.identity(), partition.partition()))
-					.map((text) -> text.set().settled())
-					.orElse(OffsetRanges.EMPTY));
+		return new Resolved(commit.offset(), AckedSetText.read(commit.offset(), commit.metadata())
+			.filter((text) -> !text.set().hasBacklogs() && text.stamp().fits(topic.identity(), partition.partition()))
+			.map((text) -> text.set().settled())
+			.orElse(OffsetRanges.EMPTY));
 	}
 
 	/** The number of offsets below these ends that the listener has not finished. */

@@ -43,7 +43,7 @@ public record ResolvedCommit(long watermark, OffsetRanges listed, @Nullable LogS
 		Matcher parts = WITH_NOTES.matcher(commit.metadata());
 		if (!parts.matches()) {
 			return AckedSetText.read(commit.offset(), commit.metadata())
-				.filter((text) -> text.set().deferred().isEmpty())
+				.filter((text) -> !text.set().hasBacklogs())
 				.map((text) -> new ResolvedCommit(commit.offset(), text.set().settled(), null, text.stamp()));
 		}
 		LogSpan notes = new LogSpan(Long.parseLong(parts.group(2)), Long.parseLong(parts.group(3)));

@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.browse.scan.LetterSource;
-import io.queuestarter.internal.engine.deferred.DeferredKeys;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.delivery.headers.Provenance;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
@@ -158,8 +157,7 @@ final class KeyHistories {
 		else {
 			add(new Seen(keyed, Run.of(Origin.at(record), Provenance.of(record, false).merges()),
 					partitionOf(Origin.at(record)), record.offset(), record.timestamp(), false,
-					DeferredKeys.isDeferrable(record),
-
+					!Schedule.hasHeader(record),
 					this.queue.settings().followsSchedules() ? Schedule.dueMillis(record, this.queue.time()) : 0));
 		}
 		return keyed;
@@ -184,7 +182,7 @@ final class KeyHistories {
 		}
 		Progress known = this.progress.get(seen.partition());
 		if (known == null || !isSettled(known, seen.offset())
-				|| (seen.isDeferrable() && known.above().covers(seen.record().digest(), seen.offset()))) {
+				|| (seen.isUnscheduled() && known.above().covers(seen.record().digest(), seen.offset()))) {
 			return false;
 		}
 		// A record that is not due is settled as soon as it is in the schedule topic.
@@ -266,7 +264,7 @@ final class KeyHistories {
 
 	/** A run that was read at an offset of a source or side partition. */
 	private record Seen(KeyedLetter record, Run run, TopicPartition partition, long offset, long timestamp,
-			boolean isCopy, boolean isDeferrable, long dueMillis) {
+			boolean isCopy, boolean isUnscheduled, long dueMillis) {
 
 		Place place() {
 			return new Place(Key.of(this.record), this.partition);

@@ -292,7 +292,7 @@ public final class RangeReader {
 	 * here, too.
 	 */
 	private boolean isRedelivered(Delivery delivery) {
-		if (delivery.isDeferred()) {
+		if (delivery.isInBacklog()) {
 			return this.range.backlogs().isInherited(delivery.offset());
 		}
 		if (!this.range.isBegunBefore(delivery.offset())) {

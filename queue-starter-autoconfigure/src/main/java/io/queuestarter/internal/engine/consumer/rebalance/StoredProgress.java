@@ -57,7 +57,7 @@ record StoredProgress(ConsumerHost queue, Consumer<?, ?> consumer, Intake intake
 			if (offset != null && !copied.contains(partition) && mayStartAtEnd(partition, offset)) {
 				mayStartAtEnd.add(partition);
 			}
-			if (!stored.above().settled().isEmpty() || !stored.above().deferred().isEmpty()
+			if (!stored.above().settled().isEmpty() || stored.above().hasBacklogs()
 					|| mayStartAtEnd.contains(partition)) {
 				needingLogEnd.add(partition);
 			}

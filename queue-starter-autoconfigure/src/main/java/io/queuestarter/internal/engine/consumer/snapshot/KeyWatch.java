@@ -19,11 +19,11 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.TimeSource;
-import io.queuestarter.internal.engine.deferred.DeferredBacklog;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
 
 /**
  * Groups the unfinished records of a queue by key, for operators. It works only when it
@@ -106,7 +106,7 @@ public final class KeyWatch {
 				listed.add(new KeyView(first.source(), first.range().partition(), open, backlog.firstOffset,
 						backlog.lastOffset, backlog.size(),
 						backlog.records.size() - backlog.originalsUpTo(Long.MAX_VALUE),
-						backlog.deferred != null || partlyRead.contains(first.source()), backlog.failingFor(now),
+						backlog.stored != null || partlyRead.contains(first.source()), backlog.failingFor(now),
 						Objects.requireNonNullElse(pace.perSecond(), 0.0)));
 			}
 		}
@@ -130,10 +130,10 @@ public final class KeyWatch {
 	 * A key at the start of a measurement.
 	 *
 	 * @param records its records in memory in the source partition
-	 * @param deferredFinished the counter of its deferred backlog, or -1
+	 * @param storedFinished the counter of its backlog in the log, or -1
 	 * @param perSecond result of the measurement before, or {@code null}
 	 */
-	private record Pace(long nanos, int records, long lastOffset, long deferredFinished, @Nullable Double perSecond) {
+	private record Pace(long nanos, int records, long lastOffset, long storedFinished, @Nullable Double perSecond) {
 
 	}
 
@@ -153,7 +153,7 @@ public final class KeyWatch {
 
 		private long lastOffset = -1;
 
-		private @Nullable DeferredBacklog deferred;
+		private BacklogStrategy.@Nullable Backlog stored;
 
 		private long inLog;
 
@@ -173,9 +173,9 @@ public final class KeyWatch {
 						: Math.min(this.firstOffset, delivery.offset());
 				this.lastOffset = Math.max(this.lastOffset, delivery.offset());
 			}
-			if (this.deferred == null && delivery.isDeferred()) {
-				this.deferred = partition.deferredBacklog(DeliveryOrder.digestOf(delivery));
-				this.inLog = (this.deferred != null) ? this.deferred.shownInLog() : 0;
+			if (this.stored == null && delivery.isInBacklog()) {
+				this.stored = partition.backlogOf(DeliveryOrder.digestOf(delivery));
+				this.inLog = (this.stored != null) ? this.stored.shownInLog() : 0;
 			}
 		}
 
@@ -198,23 +198,23 @@ public final class KeyWatch {
 		}
 
 		boolean waits(long now) {
-			return this.hasFailed || this.deferred != null || this.first.waitsFor() == WaitReason.CALL
+			return this.hasFailed || this.stored != null || this.first.waitsFor() == WaitReason.CALL
 					|| (size() > 1 && now - this.first.admittedNanos() >= MIN_WAIT_NANOS);
 		}
 
 		Pace pace(@Nullable Pace before, long now) {
-			long deferredFinished = (this.deferred != null) ? this.deferred.finished() : -1;
+			long storedFinished = (this.stored != null) ? this.stored.finished() : -1;
 			Double perSecond = (before != null) ? before.perSecond() : null;
-			if (before != null && (before.deferredFinished() < 0) == (deferredFinished < 0)
-					&& before.deferredFinished() <= deferredFinished) {
+			if (before != null && (before.storedFinished() < 0) == (storedFinished < 0)
+					&& before.storedFinished() <= storedFinished) {
 				if (perSecond != null && now - before.nanos() < RATE_NANOS) {
 					return before;
 				}
-				long finished = (deferredFinished >= 0) ? deferredFinished - before.deferredFinished()
+				long finished = (storedFinished >= 0) ? storedFinished - before.storedFinished()
 						: before.records() - originalsUpTo(before.lastOffset());
 				perSecond = Math.max(0, finished) * 1e9 / (now - before.nanos());
 			}
-			return new Pace(now, originalsUpTo(this.lastOffset), this.lastOffset, deferredFinished, perSecond);
+			return new Pace(now, originalsUpTo(this.lastOffset), this.lastOffset, storedFinished, perSecond);
 		}
 
 		private int originalsUpTo(long offset) {

@@ -77,7 +77,7 @@ public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Dur
 				(attempt != null && !attempt.hasLeft()) ? millis(attempt.elapsedNanos(nowNanos)) : null,
 				delivery.attempts(), delivery.lastError(), delivery.lastDecision(), next,
 				(attempt != null) ? () -> attempt.stack().stream().map(StackTraceElement::toString).toList() : List::of,
-				delivery.lastMessage(), isFollower(delivery), delivery.isDeferred());
+				delivery.lastMessage(), isFollower(delivery), delivery.isInBacklog());
 	}
 
 	private static boolean isFollower(Delivery delivery) {

@@ -14,12 +14,11 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.TimeSource;
-import io.queuestarter.internal.engine.deferred.DeferredBacklog;
-import io.queuestarter.internal.engine.deferred.DeferredKeys;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 import io.queuestarter.internal.engine.delivery.range.RetryCutOff;
@@ -77,23 +76,23 @@ public final class OpenRecords {
 	}
 
 	/**
-	 * The lowest offset from which records of deferred keys may wait in the log, or
+	 * The lowest offset from which records of backlogs may wait in the log, or
 	 * {@link Long#MAX_VALUE}. Which offsets they have is unknown.
 	 */
-	public long deferredFrom() {
+	public long backlogsFrom() {
 		return this.ranges.backlogs().from();
 	}
 
 	/**
 	 * Whether a record cannot end yet, because it waits behind the first record of a
-	 * deferred key, or may do so in the log.
+	 * backlog, or may do so in the log.
 	 */
 	public boolean mayAwaitItsTurn(long offset) {
-		if (offset < deferredFrom() || this.ranges.backlogs().beginsAt(offset)) {
+		if (offset < backlogsFrom() || this.ranges.backlogs().beginsAt(offset)) {
 			return false;
 		}
 		Delivery delivery = find(offset);
-		return delivery == null || delivery.isDeferred();
+		return delivery == null || delivery.isInBacklog();
 	}
 
 	/**
@@ -101,7 +100,7 @@ public final class OpenRecords {
 	 * wait in the log, or be on its way to another owner.
 	 */
 	public boolean isFinished(long offset) {
-		if (!hasRead(offset) || offset >= deferredFrom()) {
+		if (!hasRead(offset) || offset >= backlogsFrom()) {
 			return false;
 		}
 		List<Delivery> found = new ArrayList<>(1);
@@ -111,7 +110,7 @@ public final class OpenRecords {
 			}
 		});
 		// Asked again, because the record may have returned to the log meanwhile.
-		return found.isEmpty() && hasRead(offset) && offset < deferredFrom();
+		return found.isEmpty() && hasRead(offset) && offset < backlogsFrom();
 	}
 
 	/** Whether an offset was polled, and the partition has not given it up since. */
@@ -126,8 +125,8 @@ public final class OpenRecords {
 
 	/** Whether records of a key up to an offset may wait in the log. */
 	public boolean hasBacklog(Object orderKey, long lastOffset) {
-		DeferredBacklog backlog = (deferredFrom() <= lastOffset) ? deferredBacklog(DeliveryOrder.digestOfKey(orderKey))
-				: null;
+		BacklogStrategy.Backlog backlog = (backlogsFrom() <= lastOffset)
+				? backlogOf(DeliveryOrder.digestOfKey(orderKey)) : null;
 		return backlog != null && backlog.from() <= lastOffset;
 	}
 
@@ -147,13 +146,9 @@ public final class OpenRecords {
 		return failing.values();
 	}
 
-	/** The backlog of a key if that is deferred, or null. */
-	public @Nullable DeferredBacklog deferredBacklog(long digest) {
-		return DeferredKeys.backlogsOf(this.ranges.last())
-			.stream()
-			.filter((backlog) -> backlog.digest() == digest)
-			.findAny()
-			.orElse(null);
+	/** The backlog of a key if that has left the window, or null. */
+	public BacklogStrategy.@Nullable Backlog backlogOf(long digest) {
+		return this.ranges.backlogs().find(digest);
 	}
 
 	/**
@@ -199,7 +194,7 @@ public final class OpenRecords {
 	/**
 	 * Visits the records that are not settled, also those that a rebalance has taken
 	 * away.
-	 * @param visitor called for each; in each range and for each deferred key, the lowest
+	 * @param visitor called for each; in each range and for each backlog, the lowest
 	 * offset first
 	 */
 	public void forEach(Consumer<Delivery> visitor) {
@@ -218,8 +213,8 @@ public final class OpenRecords {
 		int number = (int) Math.min(Math.max(0, end - from), MAX_CELLS);
 		Cell[] cells = new Cell[number];
 		Arrays.fill(cells, Cell.FINISHED);
-		// Which offsets the backlogs of deferred keys have is unknown.
-		OffsetRanges gaps = (deferredFrom() < end) ? OffsetRanges.EMPTY.missing(Math.max(from, deferredFrom()), end)
+		// Which offsets the backlogs have is unknown.
+		OffsetRanges gaps = (backlogsFrom() < end) ? OffsetRanges.EMPTY.missing(Math.max(from, backlogsFrom()), end)
 				: this.unread.between(from, end);
 		for (int gap = 0; gap < gaps.size(); gap++) {
 			Arrays.fill(cells, (int) ((gaps.first(gap) - from) * number / (end - from)),

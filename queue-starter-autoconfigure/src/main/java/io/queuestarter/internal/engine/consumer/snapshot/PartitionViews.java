@@ -29,10 +29,9 @@ import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
 import io.queuestarter.internal.engine.consumer.intake.RangeReader;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView.Commit;
-import io.queuestarter.internal.engine.deferred.DeferredBacklog;
-import io.queuestarter.internal.engine.deferred.DeferredKeys;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
+import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 import io.queuestarter.internal.engine.step.PollStep;
@@ -223,10 +222,7 @@ public final class PartitionViews implements PollStep {
 	}
 
 	private @Nullable OpenRecord headOf(PartitionRange range) {
-		DeferredBacklog oldest = DeferredKeys.backlogsOf(range)
-			.stream()
-			.min(Comparator.comparingLong(DeferredBacklog::from))
-			.orElse(null);
+		BacklogStrategy.Backlog oldest = range.backlogs().oldest();
 		Delivery head = (oldest != null && oldest.from() < range.ledger().watermark()) ? oldest.first()
 				: range.ledger().head();
 		return (head != null) ? OpenRecord.of(head, this.time) : null;

@@ -46,6 +46,11 @@ public final class Schedule {
 	private Schedule() {
 	}
 
+	/** Whether a record names a time, even one that is over or unreadable. */
+	public static boolean hasHeader(ConsumerRecord<?, ?> record) {
+		return LenientHeaders.last(record.headers(), QueueSchedule.HEADER) != null;
+	}
+
 	/**
 	 * Time until a record is due.
 	 * @return the milliseconds; 0 or less if it is due, or has no valid schedule

@@ -1,5 +1,7 @@
 package io.queuestarter.internal.engine.delivery.range;
 
+import java.util.Comparator;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -89,7 +91,8 @@ public interface BacklogStrategy {
 
 	/** The lowest offset that a backlog holds, or {@link Long#MAX_VALUE}. Thread-safe. */
 	default long from() {
-		return Long.MAX_VALUE;
+		Backlog oldest = oldest();
+		return (oldest != null) ? oldest.from() : Long.MAX_VALUE;
 	}
 
 	/** Adds the backlogs to the progress of the ledger. */
@@ -99,7 +102,7 @@ public interface BacklogStrategy {
 
 	/** Number of backlogs, each of which needs an entry in the commit. Thread-safe. */
 	default int size() {
-		return 0;
+		return all().size();
 	}
 
 	/** Whether the ledger alone tells which records are finished. Thread-safe. */
@@ -109,13 +112,28 @@ public interface BacklogStrategy {
 
 	// The records of the backlogs
 
+	/** The backlogs that have left the window. Thread-safe. */
+	default List<? extends Backlog> all() {
+		return List.of();
+	}
+
+	/** The backlog that the commit names by this digest, or null. Thread-safe. */
+	default @Nullable Backlog find(long digest) {
+		return all().stream().filter((backlog) -> backlog.digest() == digest).findAny().orElse(null);
+	}
+
+	/** The backlog with the lowest unfinished offset, or null. Thread-safe. */
+	default @Nullable Backlog oldest() {
+		return isEmpty() ? null : all().stream().min(Comparator.comparingLong(Backlog::from)).orElse(null);
+	}
+
 	/** Visits the unsettled records that the backlogs have in memory. Thread-safe. */
 	default void forEachOutstanding(Consumer<? super Delivery> visitor) {
 	}
 
 	/** Whether a backlog begins at an offset. Thread-safe. */
 	default boolean beginsAt(long offset) {
-		return false;
+		return all().stream().anyMatch((backlog) -> backlog.from() == offset);
 	}
 
 	/** Whether a former owner has left a backlog at an offset. Thread-safe. */
@@ -136,6 +154,25 @@ public interface BacklogStrategy {
 	/** A number that grows with each record that a backlog takes into memory. */
 	default long recordsTaken() {
 		return 0;
+	}
+
+	/** What others may know of one backlog, as of the last advance. Thread-safe. */
+	interface Backlog {
+
+		long digest();
+
+		/** The offset of its first unfinished record, or a lower one. */
+		long from();
+
+		/** Its oldest record in memory, or null. */
+		@Nullable Delivery first();
+
+		/** Roughly the number of its records that wait in the log. */
+		long shownInLog();
+
+		/** Number of its records that have finished since it left the window. */
+		long finished();
+
 	}
 
 }

@@ -286,7 +286,7 @@ public final class PartitionRange {
 	}
 
 	private void uncount(Delivery delivery, Tracking tracking) {
-		if (tracking == Tracking.DEFERRED_KEY) {
+		if (tracking == Tracking.BACKLOG) {
 			this.outstandingInBacklogs.decrementAndGet();
 		}
 		this.outstanding.decrementAndGet(counterOf(delivery));

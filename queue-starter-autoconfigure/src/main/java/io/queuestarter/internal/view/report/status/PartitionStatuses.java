@@ -135,7 +135,7 @@ public final class PartitionStatuses {
 		for (Span unlisted : spans.subList(listed, spans.size())) {
 			listedTo = Math.min(listedTo, unlisted.first());
 		}
-		long deferredFrom = Math.min(view.deferred().from(), open.deferredFrom());
+		long backlogsFrom = Math.min(view.deferred().from(), open.backlogsFrom());
 		OffsetRanges unread = view.old().unread();
 		List<Gap> gaps = IntStream.range(0, hasDetail ? Math.min(unread.size(), GAPS_PER_PARTITION) : 0)
 			.mapToObj((gap) -> new Gap(unread.first(gap), unread.last(gap)))
@@ -146,7 +146,7 @@ public final class PartitionStatuses {
 				view.committed(), next, view.end(), view.unfinished(), view.early(), view.outstanding(),
 				view.finished(), view.stuckFor(this.now), view.delayedUntil(), cells, records,
 				List.copyOf(spans.subList(0, listed)),
-				Math.min(Math.min(listedTo, deferredFrom), open.firstUnacknowledged()), gaps, view.deferred().keys(),
+				Math.min(Math.min(listedTo, backlogsFrom), open.firstUnacknowledged()), gaps, view.deferred().keys(),
 				open.hasSuspects());
 	}
 
