@@ -136,6 +136,31 @@ class SmallMetadataTests {
 		assertThat(Ledgers.repeats(this.world)).isZero();
 	}
 
+	@Test
+	void firstGapLeavesRoomForFreshRecords() {
+		Shop shop = new Shop(Shop.setup(1, 1, 10), 6_000, Shop.taking(100));
+		shop.world.kafka.metadataLimit = 512;
+		shop.sell(10, 2);
+
+		assertThat(shop.longestWait(shop.sell(10, 5))).isLessThanOrEqualTo(400);
+	}
+
+	/** Each new owner reads the gap before it knows the limit. */
+	@Test
+	void fullGapHidesNoDeadlyRecord() {
+		Shop shop = new Shop(Shop.setup(1, 1, 20).with("fresh-first.after", "110s"), 30_000, Shop.taking(100));
+		shop.world.kafka.metadataLimit = 512;
+		shop.sell(5, 10);
+		Trip deadly = shop.world.send(1, Shop.taking(100)).get(0);
+		deadly.isDeadly = true;
+		for (int round = 0; round < 30 && deadly.letter == null; round++) {
+			shop.sell(5, 10);
+		}
+
+		assertThat(deadly.letter).isNotNull();
+		assertThat(shop.world.crashes).isLessThanOrEqualTo(12);
+	}
+
 	@ParameterizedTest
 	@ValueSource(ints = { 256, 512 })
 	void pauseOutlastsADeployment(int limit) {

@@ -183,11 +183,16 @@ public final class Committer implements PollStep {
 		}
 		for (RangeReader reader : this.intake.flowControl().busy()) {
 			if (reader.range().window().dependsOnMetadataLimit()) {
-				this.intake.requirePartition(reader.id()).renew();
-				this.isSearchDue = true;
-				this.schedule.hurry();
+				requestSearch(this.intake.requirePartition(reader.id()));
 			}
 		}
+		this.intake.splitPartitions().forEach(this::requestSearch);
+	}
+
+	private void requestSearch(OwnedPartition partition) {
+		partition.renew();
+		this.isSearchDue = true;
+		this.schedule.hurry();
 	}
 
 	/** Waits for the broker, so that no window grows meanwhile. */
