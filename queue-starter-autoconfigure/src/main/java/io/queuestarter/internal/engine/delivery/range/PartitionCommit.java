@@ -139,8 +139,10 @@ public final class PartitionCommit {
 		// A range without unsettled records may exceed its share if it holds the
 		// committed offset, or has settled offsets from an earlier commit ahead of it.
 		// Those offsets take less space only after the records between them have run.
+		// And a crash search must reach its suspect, whichever range has it.
 		return metadataLoad(range, RangeWindow::neededEntries) <= 1
-				|| (open == 0 && (range.ledger().restoredRangesAhead() > 0 || range == this.ranges.first()));
+				|| (open == 0 && (range.ledger().restoredRangesAhead() > 0 || range == this.ranges.first()
+						|| range.suspects().exist()));
 	}
 
 	/**

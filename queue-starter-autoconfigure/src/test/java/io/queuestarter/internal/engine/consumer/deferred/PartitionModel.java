@@ -25,6 +25,7 @@ import org.apache.kafka.common.record.TimestampType;
 
 import io.queuestarter.Ordering;
 import io.queuestarter.internal.base.clock.TimeSource;
+import io.queuestarter.internal.engine.consumer.host.PartitionMemory;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.IntakeCounts;
 import io.queuestarter.internal.engine.consumer.intake.IntakeLimits;
@@ -56,6 +57,8 @@ final class PartitionModel {
 
 	private static final int KEYS = 4;
 
+	private static final int[] METADATA_LIMITS = { 67, 4_096, 1_024, 35, 4_096, 256, 100, 512 };
+
 	private final SplittableRandom random;
 
 	private final NavigableMap<Long, Entry> log = new TreeMap<>();
@@ -65,11 +68,8 @@ final class PartitionModel {
 	/** For each key, the entry that has finished last. */
 	private final Map<String, Entry> latest = new HashMap<>();
 
-	/**
-	 * Halvings of the commit metadata. With six, only a few settled offsets fit beside
-	 * the keys.
-	 */
-	private final int shortenings;
+	/** The length of the commit metadata. Below 100, not all keys fit. */
+	private final int metadataLimit;
 
 	private OffsetAndMetadata commit = new OffsetAndMetadata(0);
 
@@ -85,8 +85,8 @@ final class PartitionModel {
 
 	PartitionModel(long seed) {
 		this.random = new SplittableRandom(seed);
-		this.shortenings = (seed % 3 == 0) ? 6 + (int) (seed % 2) : 0;
-		this.mayRepeat = this.shortenings > 0;
+		this.metadataLimit = METADATA_LIMITS[Math.floorMod(seed, METADATA_LIMITS.length)];
+		this.mayRepeat = this.metadataLimit < 256;
 		append(30);
 		this.owner = new Owner(stored());
 	}
@@ -153,7 +153,7 @@ final class PartitionModel {
 				// The commit has failed, but the same instance gets the partition back.
 				this.owner.revoke();
 				this.owner.partition().ranges().advance();
-				this.owner = new Owner(this.owner.partition().ranges().progress().rewoundTo(this.commit.offset()));
+				this.owner = new Owner(remembered());
 			}
 			case TRUNCATION -> truncate();
 			case TRUNCATION_AND_CRASH -> {
@@ -178,6 +178,16 @@ final class PartitionModel {
 			}
 		}
 		this.mayRepeat = true;
+	}
+
+	/** The progress that the instance has kept, with a commit or before its first. */
+	private Progress remembered() {
+		PartitionMemory memory = new PartitionMemory();
+		this.owner.partition().sent(this.commit);
+		memory.rememberLost(this.owner.partition());
+		PartitionMemory.Uncommitted uncommitted = memory.takeUncommitted(ID);
+		return (uncommitted != null && this.commit.metadata().isEmpty()) ? uncommitted.progress()
+				: memory.recall(ID, this.commit, 0);
 	}
 
 	private Progress stored() {
@@ -309,10 +319,8 @@ final class PartitionModel {
 
 		Owner(Progress progress) {
 			this.intake.setStrategies(new BacklogStrategies(Deferring.ON));
-			for (int left = PartitionModel.this.shortenings; left > 0; left--) {
-				this.intake.shortenCommits();
-			}
 			this.intake.begin(ID, progress, null, 0);
+			partition().reader().range().window().limitTo(PartitionModel.this.metadataLimit);
 			seek();
 		}
 
