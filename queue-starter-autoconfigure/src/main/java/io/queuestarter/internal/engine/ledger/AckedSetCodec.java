@@ -139,10 +139,6 @@ public final class AckedSetCodec {
 	/** Maximum length of the body, in bytes. */
 	private int maxBytes = MAX_BYTES;
 
-	public void shorten() {
-		this.maxBytes /= 2;
-	}
-
 	/** Sets the maximum length of later texts, up to {@link #MAX_LENGTH}. */
 	public void limitTo(int length) {
 		this.maxBytes = bytesOf(length);

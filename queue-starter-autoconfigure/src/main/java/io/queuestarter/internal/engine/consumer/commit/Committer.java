@@ -146,7 +146,7 @@ public final class Committer implements PollStep {
 	/** Commits if that is due. */
 	@Override
 	public void run(long now) {
-		this.intake.partitions().forEach((each) -> each.reader().range().window().limitTo(this.limit.length()));
+		this.intake.limitCommits(this.limit.length());
 		if (!this.limit.isKnown() && !this.isSearchDue && this.searches < MAX_SEARCHES) {
 			requestSearchIfNeeded();
 		}
@@ -242,7 +242,7 @@ public final class Committer implements PollStep {
 		Map<OwnedPartition, OffsetAndMetadata> changes = changesOf(check);
 		if (this.isSearchDue && !this.limit.isKnown() && !changes.isEmpty() && check.request().failure() == null) {
 			findLimit(changes);
-			this.intake.partitions().forEach((each) -> each.reader().range().window().limitTo(this.limit.length()));
+			this.intake.limitCommits(this.limit.length());
 			changes = changesOf(check);
 		}
 		this.isSearchDue = false;

@@ -372,12 +372,9 @@ public final class Intake {
 		return this.counts;
 	}
 
-	/**
-	 * Halves the maximum length of the commit metadata. Call it if the broker has
-	 * rejected the metadata as too large.
-	 */
-	public void shortenCommits() {
-		this.codec.shorten();
+	/** Sets the maximum length of the commit metadata, which the windows follow. */
+	public void limitCommits(int length) {
+		this.codec.limitTo(length);
 	}
 
 }

@@ -48,10 +48,6 @@ public record RangeWindow(PartitionRange range) {
 		return commit().codec().load(span, unsettledRecords, deferredKeys) <= 1;
 	}
 
-	public void limitTo(int length) {
-		commit().codec().limitTo(length);
-	}
-
 	/**
 	 * Whether the window may soon need more commit metadata than some brokers allow,
 	 * because it is growing, or a lack of memory may defer keys.

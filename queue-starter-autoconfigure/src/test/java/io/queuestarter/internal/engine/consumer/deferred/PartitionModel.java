@@ -319,8 +319,8 @@ final class PartitionModel {
 
 		Owner(Progress progress) {
 			this.intake.setStrategies(new BacklogStrategies(Deferring.ON));
+			this.intake.limitCommits(PartitionModel.this.metadataLimit);
 			this.intake.begin(ID, progress, null, 0);
-			partition().reader().range().window().limitTo(PartitionModel.this.metadataLimit);
 			seek();
 		}
 
