@@ -105,6 +105,11 @@ public final class TopicAdmin {
 		return states;
 	}
 
+	/** Describes those topics that exist and may be read. */
+	public List<TopicState> readable(Collection<String> topics) {
+		return states(topics).values().stream().filter((topic) -> topic.allows(AclOperation.READ)).toList();
+	}
+
 	private Map<String, KafkaFuture<TopicDescription>> describe(Collection<String> topics) {
 		return topics.isEmpty() ? Map.of()
 				: this.requests.send((admin) -> this.requests.hasDenialBackoff()

@@ -9,7 +9,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -22,17 +21,17 @@ import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.clock.Deadline;
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.control.browse.count.DeadLetterCounter;
 import io.queuestarter.internal.control.browse.count.SourceOverview;
 import io.queuestarter.internal.control.browse.resolved.LetterLog;
 import io.queuestarter.internal.control.browse.resolved.LetterLogs;
-import io.queuestarter.internal.control.browse.scan.BrowseException;
+import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.LetterSource;
 import io.queuestarter.internal.control.browse.scan.ReadAccess;
 import io.queuestarter.internal.control.browse.scan.RecordLookup;
 import io.queuestarter.internal.control.browse.scan.Scan;
-import io.queuestarter.internal.control.browse.scan.ScanDecision;
 import io.queuestarter.internal.control.browse.scan.Scanners;
 import io.queuestarter.internal.control.browse.scan.StoppedBy;
 import io.queuestarter.internal.control.browse.search.BackwardCursor;
@@ -97,7 +96,7 @@ public final class DeadLetterBrowser implements AutoCloseable {
 			long scanned = 0;
 			while (plan.left() > 0) {
 				Scan scan = scanner.get()
-					.scan(LetterCursor.window(plan), plan.ends(), Long.MAX_VALUE, deadline.remaining(), (letter) -> {
+					.scan(LogSpan.between(LetterCursor.window(plan), plan.ends()), deadline.remaining(), (letter) -> {
 						boolean resolved = plan.isResolved(letter);
 						if ((!resolved || search.resolvedToo()) && source.owns(letter)) {
 							compared.incrementAndGet();
@@ -105,8 +104,7 @@ public final class DeadLetterBrowser implements AutoCloseable {
 								found.add(view.of(letter, resolved));
 							}
 						}
-						return (found.size() < search.limit() && compared.get() < this.settings.maxScan())
-								? ScanDecision.NEXT : ScanDecision.STOP;
+						return found.size() < search.limit() && compared.get() < this.settings.maxScan();
 					});
 				plan.positions().putAll(scan.next());
 				scanned += scan.scanned();
@@ -165,22 +163,13 @@ public final class DeadLetterBrowser implements AutoCloseable {
 	public <T> Optional<T> find(LetterSource source, TopicPartition partition, long offset, LetterView<T> view) {
 		return this.scanners.lend(source.access(), (scanner) -> {
 			LetterLog log = logs(source.only(Set.of(partition.topic())), scanner).get(partition);
-			if (log == null || offset < log.span().start() || offset >= log.span().end()) {
+			if (log == null || !log.span().contains(offset)) {
 				return Optional.empty();
 			}
-			AtomicReference<T> found = new AtomicReference<>();
-			Scan scan = scanner.get()
-				.scan(Map.of(partition, offset), Map.of(partition, offset + 1), 1, this.settings.timeout(),
-						(letter) -> {
-							if (source.owns(letter)) {
-								found.set(view.of(letter, log.resolved().contains(offset)));
-							}
-							return ScanDecision.STOP;
-						});
-			if (scan.stoppedBy() == StoppedBy.TIMEOUT) {
-				throw new BrowseException(partition + "@" + offset + " could not be read before the timeout", null);
-			}
-			return Optional.ofNullable(found.get());
+			return Optional.ofNullable(scanner.get().recordInLog(partition, offset, this.settings.timeout()))
+				.map(DeadLetter::of)
+				.filter(source::owns)
+				.map((letter) -> view.of(letter, log.resolved().contains(offset)));
 		});
 	}
 

@@ -34,7 +34,6 @@ import io.queuestarter.internal.control.browse.resolved.ListenerProgress;
 import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.browse.scan.LetterSource;
 import io.queuestarter.internal.control.browse.scan.Scan;
-import io.queuestarter.internal.control.browse.scan.ScanDecision;
 import io.queuestarter.internal.control.browse.scan.StoppedBy;
 import io.queuestarter.internal.engine.queue.Queue;
 
@@ -179,8 +178,7 @@ public final class LetterCleanup {
 			this.firstKept = log.span().start();
 			this.pause = LONG_PAUSE;
 			Scan scan = LetterCleanup.this.browser.lend(source.access(),
-					(scanner) -> scanner.scan(Map.of(partition, log.span().start()),
-							Map.of(partition, log.span().end()), Long.MAX_VALUE, this.deadline.remaining(),
+					(scanner) -> scanner.scan(Map.of(partition, log.span()), this.deadline.remaining(),
 							(letter) -> visit(letter, limit, source.mayDelete(letter, shared)
 									&& (letter.isNote() || log.resolved().contains(letter.offset())))));
 			if (scan.stoppedBy() == StoppedBy.TIMEOUT) {
@@ -188,20 +186,21 @@ public final class LetterCleanup {
 			}
 		}
 
-		private ScanDecision visit(DeadLetter letter, Instant limit, boolean isResolved) {
+		/** Returns whether the letter may be deleted. */
+		private boolean visit(DeadLetter letter, Instant limit, boolean isResolved) {
 			if (!isResolved) {
-				return ScanDecision.STOP;
+				return false;
 			}
 			if (letter.timestamp().isAfter(limit)) {
 				this.pause = Collections.min(List.of(LONG_PAUSE, Duration.between(limit, letter.timestamp())));
-				return ScanDecision.STOP;
+				return false;
 			}
 			if (this.listener.needs(letter)) {
 				this.pause = (this.listener.failure() != null) ? LONG_PAUSE : LISTENER_PAUSE;
-				return ScanDecision.STOP;
+				return false;
 			}
 			this.firstKept = letter.offset() + 1;
-			return ScanDecision.NEXT;
+			return true;
 		}
 
 		private void delete(TopicPartition partition, Uuid topicId) {

@@ -15,10 +15,10 @@ import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.QueueException;
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.base.cluster.TopicAdmin;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.Scan;
-import io.queuestarter.internal.control.browse.scan.ScanDecision;
 import io.queuestarter.internal.control.retention.PartitionExpiry.Waiting;
 import io.queuestarter.internal.engine.queue.Queue;
 
@@ -134,9 +134,8 @@ final class LogSize {
 	private void sample(LetterScanner scanner, long end, long offsets, long limit) {
 		long from = this.bytesBefore.lastKey();
 		AtomicLong bytes = new AtomicLong();
-		Scan scan = scanner.scan(Map.of(this.partition, from), Map.of(this.partition, end), Long.MAX_VALUE, SAMPLE_TIME,
-				(read) -> (bytes.addAndGet(sizeOf(read.record())) < SAMPLE_BYTES) ? ScanDecision.NEXT
-						: ScanDecision.STOP);
+		Scan scan = scanner.scan(Map.of(this.partition, new LogSpan(from, end)), SAMPLE_TIME,
+				(read) -> bytes.addAndGet(sizeOf(read.record())) < SAMPLE_BYTES);
 		long sampled = Objects.requireNonNull(scan.next().get(this.partition)) - from;
 		if (sampled <= 0) {
 			throw new QueueException(this.partition + "@" + from + " could not be read before the timeout", null);

@@ -14,9 +14,9 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.Ordering;
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.Scan;
-import io.queuestarter.internal.control.browse.scan.ScanDecision;
 import io.queuestarter.internal.control.browse.scan.StoppedBy;
 import io.queuestarter.internal.control.retention.PartitionExpiry.Waiting;
 import io.queuestarter.internal.engine.delivery.Delivery;
@@ -78,11 +78,9 @@ final class Tombstones {
 			return;
 		}
 		try (LetterScanner scanner = LetterScanner.openRecurring(this.queue.cluster())) {
-			Scan scan = scanner.scan(Map.of(this.partition, from), Map.of(this.partition, to), Long.MAX_VALUE,
-					SCAN_TIME,
-					(read) -> (add(read.record(), isUnfinished)
-							&& (read.offset() >= firstUnread || this.unfinished.size() >= MAX_TOMBSTONES))
-									? ScanDecision.STOP : ScanDecision.NEXT);
+			Scan scan = scanner.scan(Map.of(this.partition, new LogSpan(from, to)), SCAN_TIME,
+					(read) -> !add(read.record(), isUnfinished)
+							|| (read.offset() < firstUnread && this.unfinished.size() < MAX_TOMBSTONES));
 			this.searched = Objects.requireNonNull(scan.next().get(this.partition));
 			this.isBehind = scan.stoppedBy() == StoppedBy.TIMEOUT;
 		}

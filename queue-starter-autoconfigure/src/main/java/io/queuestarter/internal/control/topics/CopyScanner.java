@@ -3,25 +3,24 @@ package io.queuestarter.internal.control.topics;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.acl.AclOperation;
 
 import io.queuestarter.internal.base.clock.Deadline;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.ReadAccess;
 import io.queuestarter.internal.control.browse.scan.Scan;
-import io.queuestarter.internal.control.browse.scan.ScanDecision;
 import io.queuestarter.internal.control.browse.scan.StoppedBy;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
@@ -72,9 +71,13 @@ final class CopyScanner implements AutoCloseable {
 	 */
 	static List<TopicState> filledTopics(Queue queue, Collection<String> sources) {
 		List<String> names = sources.stream().flatMap(queue.topics().sideTopics()::allFor).toList();
-		return new TreeMap<>(queue.cluster().topics().withDenialBackoff().states(names)).values()
+		return queue.cluster()
+			.topics()
+			.withDenialBackoff()
+			.readable(names)
 			.stream()
-			.filter((topic) -> topic.allows(AclOperation.READ) && !TopicCatalog.ends(queue.cluster(), topic).isEmpty())
+			.filter((topic) -> !TopicCatalog.ends(queue.cluster(), topic).isEmpty())
+			.sorted(Comparator.comparing(TopicState::name))
 			.toList();
 	}
 
@@ -84,24 +87,21 @@ final class CopyScanner implements AutoCloseable {
 	 */
 	Map<TopicPartition, Long> read(List<TopicPartition> partitions, String group,
 			Map<TopicPartition, OffsetAndMetadata> commits, Consumer<ConsumerRecord<byte[], byte[]>> visitor) {
-		Map<TopicPartition, Long> starts = new HashMap<>();
-		Map<TopicPartition, Long> ends = new HashMap<>();
+		Map<TopicPartition, LogSpan> uncommitted = new HashMap<>();
 		Map<Integer, OffsetRanges> settled = new HashMap<>();
 		this.scanner.spans(partitions, REQUEST_TIMEOUT).forEach((partition, span) -> {
 			OffsetAndMetadata commit = commits.getOrDefault(partition, new OffsetAndMetadata(0));
-			starts.put(partition, Math.max(span.start(), commit.offset()));
-			ends.put(partition, span.end());
+			uncommitted.put(partition, span.from(commit.offset()));
 			AckedSetCodec.decode(commit.offset(), commit.metadata())
 				.ifPresent((set) -> settled.put(partition.partition(), set.settled()));
 		});
-		Scan scan = this.scanner.scan(starts, ends, Long.MAX_VALUE, this.deadline.remaining(), (copy) -> {
+		Scan scan = this.scanner.read(uncommitted, this.deadline.remaining(), (copy) -> {
 			ConsumerRecord<byte[], byte[]> record = copy.record();
 			// As in the engine, a copy that names no group belongs to every group.
 			if (group.equals(Objects.requireNonNullElse(copy.group(), group))
 					&& !settled.getOrDefault(record.partition(), OffsetRanges.EMPTY).contains(record.offset())) {
 				visitor.accept(record);
 			}
-			return ScanDecision.NEXT;
 		});
 		this.isComplete &= scan.stoppedBy() == StoppedBy.END;
 		return scan.next();

@@ -10,7 +10,6 @@ import java.util.Set;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.acl.AclOperation;
 
 import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.base.cluster.LogSpan;
@@ -58,11 +57,7 @@ final class EmptyTopics {
 	 */
 	private List<String> findEmpty(List<String> names) {
 		TopicAdmin admin = this.cluster.topics().withDenialBackoff();
-		List<TopicState> topics = admin.states(names)
-			.values()
-			.stream()
-			.filter((topic) -> topic.allows(AclOperation.READ))
-			.toList();
+		List<TopicState> topics = admin.readable(names);
 		List<TopicPartition> partitions = topics.stream().flatMap((topic) -> topic.partitions().stream()).toList();
 		Map<TopicPartition, LogSpan> spans = admin.knownSpans(partitions, IsolationLevel.READ_UNCOMMITTED);
 		spans.values().removeIf((span) -> span.size() > 0);

@@ -15,14 +15,12 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.acl.AclOperation;
 
 import io.queuestarter.internal.base.clock.Deadline;
 import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.ReadAccess;
-import io.queuestarter.internal.control.browse.scan.ScanDecision;
 import io.queuestarter.internal.control.jobs.model.Edit;
 import io.queuestarter.internal.engine.consumer.host.ResetPartitions;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
@@ -99,8 +97,7 @@ final class MergedCopySearch {
 		}
 		try (LetterScanner scanner = LetterScanner.open(ReadAccess.of(this.queue), this.queue.time()::nanoTime)) {
 			Map<TopicPartition, LogSpan> reruns = new HashMap<>(scanner.spans(this.reset.sources(), REQUEST_TIMEOUT));
-			reruns
-				.replaceAll((source, log) -> new LogSpan(Math.max(log.start(), this.reset.startOf(source)), log.end()));
+			reruns.replaceAll((source, log) -> log.from(this.reset.startOf(source)));
 			// The side topic goes first, because reading a whole source may take all
 			// time.
 			List<MergedCopy> confirmed = confirm(scanner, reruns);
@@ -119,14 +116,7 @@ final class MergedCopySearch {
 
 	/** The topics that have ever had a record, and may be read. */
 	private List<TopicState> usedTopics(Collection<String> names) {
-		List<TopicState> topics = this.queue.cluster()
-			.topics()
-			.withDenialBackoff()
-			.states(names)
-			.values()
-			.stream()
-			.filter((topic) -> topic.allows(AclOperation.READ))
-			.toList();
+		List<TopicState> topics = this.queue.cluster().topics().withDenialBackoff().readable(names);
 		if (topics.isEmpty()) {
 			return topics;
 		}
@@ -178,13 +168,7 @@ final class MergedCopySearch {
 
 	/** A merge with {@code target: source} has appended its letters there. */
 	private void readSources(LetterScanner scanner, Map<TopicPartition, LogSpan> reruns) {
-		Map<TopicPartition, Long> starts = new HashMap<>();
-		Map<TopicPartition, Long> ends = new HashMap<>();
-		reruns.forEach((source, rerun) -> {
-			starts.put(source, rerun.start());
-			ends.put(source, rerun.end());
-		});
-		scanner.scan(starts, ends, Long.MAX_VALUE, this.deadline.remaining().dividedBy(2), (read) -> {
+		scanner.read(reruns, this.deadline.remaining().dividedBy(2), (read) -> {
 			ConsumerRecord<byte[], byte[]> record = read.record();
 			record.leaderEpoch().ifPresent((epoch) -> this.epochs.merge(read.partition(), epoch, Math::max));
 			Provenance provenance = Provenance.of(record, false);
@@ -193,7 +177,6 @@ final class MergedCopySearch {
 				note(read.partition(), record, original,
 						original.partition() == record.partition() && original.offset() < record.offset());
 			}
-			return ScanDecision.NEXT;
 		});
 	}
 

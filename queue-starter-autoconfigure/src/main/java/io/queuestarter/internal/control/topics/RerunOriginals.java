@@ -12,7 +12,6 @@ import org.apache.kafka.common.TopicPartition;
 import io.queuestarter.internal.base.clock.Deadline;
 import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
-import io.queuestarter.internal.control.browse.scan.ScanDecision;
 
 /**
  * Finds the merged copies whose originals are still in the part of the source that runs
@@ -45,10 +44,8 @@ final class RerunOriginals {
 	void add(MergedCopy copy) {
 		LogSpan rerun = this.reruns.get(copy.source());
 		long offset = copy.original().offset();
-		if (rerun != null && offset >= rerun.start() && offset < rerun.end()) {
-			this.unchecked.computeIfAbsent(copy.source(), (source) -> new TreeMap<>())
-				.computeIfAbsent(offset, (same) -> new ArrayList<>())
-				.add(copy);
+		if (rerun != null && rerun.contains(offset)) {
+			copiesIn(copy.source()).computeIfAbsent(offset, (same) -> new ArrayList<>()).add(copy);
 		}
 	}
 
@@ -56,24 +53,22 @@ final class RerunOriginals {
 	List<MergedCopy> confirm(LetterScanner scanner, Deadline deadline) {
 		List<MergedCopy> confirmed = new ArrayList<>();
 		while (!this.unchecked.isEmpty() && !deadline.isOver()) {
-			Map<TopicPartition, Long> starts = new HashMap<>();
-			Map<TopicPartition, Long> ends = new HashMap<>();
-			this.unchecked.forEach((source, copies) -> {
-				starts.put(source, copies.firstKey());
-				ends.put(source, lastNearFirst(copies) + 1);
-			});
-			scanner.scan(starts, ends, Long.MAX_VALUE, deadline.remaining(), (found) -> {
-				this.unchecked.getOrDefault(found.partition(), new TreeMap<>())
-					.getOrDefault(found.offset(), List.of())
-					.stream()
-					.filter((copy) -> copy.isCopyOf(found.record()))
-					.forEach(confirmed::add);
-				return ScanDecision.NEXT;
-			});
-			this.unchecked.forEach((source, copies) -> copies.headMap(ends.get(source)).clear());
+			Map<TopicPartition, LogSpan> spans = new HashMap<>();
+			this.unchecked.forEach(
+					(source, copies) -> spans.put(source, new LogSpan(copies.firstKey(), lastNearFirst(copies) + 1)));
+			scanner.read(spans, deadline.remaining(),
+					(found) -> copiesIn(found.partition()).getOrDefault(found.offset(), List.of())
+						.stream()
+						.filter((copy) -> copy.isCopyOf(found.record()))
+						.forEach(confirmed::add));
+			spans.forEach((source, span) -> copiesIn(source).headMap(span.end()).clear());
 			this.unchecked.values().removeIf(Map::isEmpty);
 		}
 		return confirmed;
+	}
+
+	private NavigableMap<Long, List<MergedCopy>> copiesIn(TopicPartition source) {
+		return this.unchecked.computeIfAbsent(source, (same) -> new TreeMap<>());
 	}
 
 	private static long lastNearFirst(NavigableMap<Long, ?> copies) {

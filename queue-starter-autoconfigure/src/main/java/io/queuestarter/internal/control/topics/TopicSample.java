@@ -19,13 +19,13 @@ import org.springframework.kafka.support.KafkaHeaders;
 import io.queuestarter.QueueException;
 import io.queuestarter.QueueSchedule;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.ReadAccess;
 import io.queuestarter.internal.control.browse.scan.Scan;
-import io.queuestarter.internal.control.browse.scan.ScanDecision;
 import io.queuestarter.internal.control.browse.scan.StoppedBy;
 import io.queuestarter.internal.engine.copies.DeadLetterHeaders;
 import io.queuestarter.internal.engine.copies.DeadLetterReason;
@@ -60,11 +60,11 @@ record TopicSample(Set<Copy> copies, boolean hasOthers) {
 			scanner.spans(filled.stream().limit(MAX_PARTITIONS).toList(), TIMEOUT).forEach((partition, span) -> {
 				for (long start : new TreeSet<>(
 						List.of(span.start(), Math.max(span.start(), span.end() - RECORDS_AT_EACH_END)))) {
-					Scan scan = scanner.scan(Map.of(partition, start), Map.of(partition, span.end()),
-							RECORDS_AT_EACH_END, TIMEOUT, (record) -> {
-								found.add(Copy.of(record));
-								return ScanDecision.NEXT;
-							});
+					int wanted = found.size() + RECORDS_AT_EACH_END;
+					Scan scan = scanner.scan(Map.of(partition, span.from(start)), TIMEOUT, (record) -> {
+						found.add(Copy.of(record));
+						return found.size() < wanted;
+					});
 					if (scan.stoppedBy() == StoppedBy.TIMEOUT) {
 						throw new QueueException("'" + partition + "' could not be read in time", null);
 					}
@@ -83,16 +83,12 @@ record TopicSample(Set<Copy> copies, boolean hasOthers) {
 			Map<TopicPartition, OffsetAndMetadata> commits, Predicate<Copy> isWanted) {
 		List<Copy> found = new ArrayList<>();
 		try (LetterScanner scanner = LetterScanner.open(ReadAccess.toOwnTopics(cluster), cluster.time()::nanoTime)) {
-			Map<TopicPartition, Long> starts = new HashMap<>();
-			Map<TopicPartition, Long> ends = new HashMap<>();
-			scanner.spans(topic.partitions(), TIMEOUT).forEach((partition, span) -> {
-				OffsetAndMetadata commit = commits.get(partition);
-				starts.put(partition, Math.max(span.start(), (commit != null) ? commit.offset() : 0));
-				ends.put(partition, span.end());
-			});
-			Scan scan = scanner.scan(starts, ends, Long.MAX_VALUE, TIMEOUT, (record) -> {
+			Map<TopicPartition, LogSpan> spans = new HashMap<>(scanner.spans(topic.partitions(), TIMEOUT));
+			spans.replaceAll(
+					(partition, span) -> span.from(commits.getOrDefault(partition, new OffsetAndMetadata(0)).offset()));
+			Scan scan = scanner.scan(spans, TIMEOUT, (record) -> {
 				Copy.of(record).filter(isWanted).ifPresent(found::add);
-				return found.isEmpty() ? ScanDecision.NEXT : ScanDecision.STOP;
+				return found.isEmpty();
 			});
 			if (scan.stoppedBy() == StoppedBy.TIMEOUT) {
 				throw new QueueException("'" + topic.name() + "' could not be read in time", null);

@@ -13,13 +13,13 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
 
 import io.queuestarter.QueueException;
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.base.context.StoredHeaders;
 import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.LetterSource;
 import io.queuestarter.internal.control.browse.scan.ReadAccess;
 import io.queuestarter.internal.control.browse.scan.Scan;
-import io.queuestarter.internal.control.browse.scan.ScanDecision;
 import io.queuestarter.internal.engine.copies.DeadLetterHeaders;
 import io.queuestarter.internal.engine.queue.Queue;
 
@@ -109,14 +109,14 @@ final class FirstOffsets {
 		Map<TopicPartition, Long> positions = new HashMap<>(this.skippedUpTo);
 		positions.keySet().retainAll(ends.keySet());
 		Map<TopicPartition, Long> firstNew = new HashMap<>();
-		Scan scan = scanner.scan(positions, ends, Long.MAX_VALUE, MAX_SCAN_TIME, (letter) -> {
+		Scan scan = scanner.scan(LogSpan.between(positions, ends), MAX_SCAN_TIME, (letter) -> {
 			// A letter of another queue also ends the search if it is marked for this
 			// listener's group, because a commit past it would hide it from that queue's
 			// listener.
 			if ((isNew(letter) && source.owns(letter)) || isMarkedFor(this.sourceQueue, letter)) {
 				firstNew.putIfAbsent(letter.partition(), letter.offset());
 			}
-			return (firstNew.size() < ends.size()) ? ScanDecision.NEXT : ScanDecision.STOP;
+			return firstNew.size() < ends.size();
 		});
 		this.skippedUpTo.putAll(scan.next());
 		this.skippedUpTo.putAll(firstNew);

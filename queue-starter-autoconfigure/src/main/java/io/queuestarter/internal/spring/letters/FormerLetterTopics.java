@@ -11,17 +11,16 @@ import java.util.function.Predicate;
 
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.acl.AclOperation;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.cluster.ClusterException;
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.base.cluster.TopicAdmin;
 import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.Scan;
-import io.queuestarter.internal.control.browse.scan.ScanDecision;
 import io.queuestarter.internal.control.browse.scan.StoppedBy;
 import io.queuestarter.internal.engine.queue.Queue;
 
@@ -101,10 +100,8 @@ final class FormerLetterTopics {
 	/** Returns whether it has seen all unread records. */
 	private boolean scan(List<String> topics, Map<TopicPartition, OffsetAndMetadata> commits) {
 		TopicAdmin admin = this.sourceQueue.cluster().topics().withDenialBackoff().withTimeout(TIMEOUT);
-		List<TopicPartition> partitions = admin.states(topics)
-			.values()
+		List<TopicPartition> partitions = admin.readable(topics)
 			.stream()
-			.filter((topic) -> topic.allows(AclOperation.READ))
 			.flatMap((topic) -> topic.partitions().stream())
 			.toList();
 		Map<TopicPartition, Long> ends = new HashMap<>();
@@ -119,9 +116,9 @@ final class FormerLetterTopics {
 			return true;
 		}
 		try (LetterScanner scanner = LetterScanner.openRecurring(this.sourceQueue.cluster())) {
-			Scan scan = scanner.scan(this.next, ends, Long.MAX_VALUE, TIMEOUT, (letter) -> {
+			Scan scan = scanner.scan(LogSpan.between(this.next, ends), TIMEOUT, (letter) -> {
 				classify(letter);
-				return ends.keySet().stream().allMatch(this::isDecided) ? ScanDecision.STOP : ScanDecision.NEXT;
+				return !ends.keySet().stream().allMatch(this::isDecided);
 			});
 			this.next.putAll(scan.next());
 			return scan.stoppedBy() != StoppedBy.TIMEOUT;

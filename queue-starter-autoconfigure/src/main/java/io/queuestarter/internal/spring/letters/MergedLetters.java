@@ -16,6 +16,7 @@ import org.slf4j.LoggerFactory;
 
 import io.queuestarter.internal.base.cluster.ClusterException;
 import io.queuestarter.internal.base.cluster.GroupAdmin;
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.base.cluster.UnreadableException;
 import io.queuestarter.internal.control.browse.resolved.LetterLog;
 import io.queuestarter.internal.control.browse.resolved.LetterLogs;
@@ -26,7 +27,6 @@ import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.LetterSource;
 import io.queuestarter.internal.control.browse.scan.Scan;
-import io.queuestarter.internal.control.browse.scan.ScanDecision;
 import io.queuestarter.internal.control.browse.scan.StoppedBy;
 import io.queuestarter.internal.control.jobs.lock.JobLock;
 import io.queuestarter.internal.engine.queue.Queue;
@@ -182,11 +182,7 @@ final class MergedLetters {
 			try (LetterScanner scanner = LetterScanner.openRecurring(this.queue.cluster())) {
 				long end = Objects.requireNonNull(scanner.spans(List.of(partition), TIMEOUT).get(partition)).end();
 				MergeNotes notes = known.notes();
-				Scan scan = scanner.scan(Map.of(partition, known.next()), Map.of(partition, end), Long.MAX_VALUE,
-						TIMEOUT, (record) -> {
-							notes.read(record);
-							return ScanDecision.NEXT;
-						});
+				Scan scan = scanner.read(Map.of(partition, new LogSpan(known.next(), end)), TIMEOUT, notes::read);
 				MergedLetters.this.scanned.put(partition, new ScannedNotes(known.topicId(), known.from(),
 						scan.next().getOrDefault(partition, end), notes));
 				if (scan.stoppedBy() != StoppedBy.END) {

@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.Scan;
-import io.queuestarter.internal.control.browse.scan.ScanDecision;
 import io.queuestarter.internal.control.browse.scan.StoppedBy;
 import io.queuestarter.internal.control.commands.KeyCommand;
 import io.queuestarter.internal.engine.admission.KeyOutcome;
@@ -80,11 +79,8 @@ public final class KeyScan {
 		TopicPartition partition = keyScan.partition();
 		LogSpan log = Objects.requireNonNull(scanner.spans(List.of(partition), timeout).get(partition));
 		long end = log.end();
-		Scan scan = scanner.scan(Map.of(partition, Math.max(firstOffset, log.start())), Map.of(partition, end),
-				Long.MAX_VALUE, timeout, (letter) -> {
-					keyScan.add(letter.record());
-					return ScanDecision.NEXT;
-				});
+		Scan scan = scanner.read(Map.of(partition, log.from(firstOffset)), timeout,
+				(letter) -> keyScan.add(letter.record()));
 		keyScan.unreachedEnd = (scan.stoppedBy() != StoppedBy.END) ? end : -1;
 		return keyScan;
 	}

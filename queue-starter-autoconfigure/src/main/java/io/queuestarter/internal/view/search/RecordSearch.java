@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -31,7 +32,6 @@ import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.LetterSource;
 import io.queuestarter.internal.control.browse.scan.Scan;
-import io.queuestarter.internal.control.browse.scan.ScanDecision;
 import io.queuestarter.internal.control.browse.search.ContentReader;
 import io.queuestarter.internal.engine.copies.DeadLetterHeaders;
 import io.queuestarter.internal.engine.copies.DeadLetterReason;
@@ -207,7 +207,8 @@ public final class RecordSearch {
 			ends.put(partition, span.end());
 		});
 		LetterSource letters = LetterSource.of(this.queue);
-		Scan scan = scanner.scan(starts, ends, MAX_RECORDS, SCAN_TIME, (record) -> {
+		AtomicLong read = new AtomicLong();
+		Scan scan = scanner.scan(LogSpan.between(starts, ends), SCAN_TIME, (record) -> {
 			LetterLog log = letterLogs.get(record.partition());
 			if (log == null) {
 				visit(record);
@@ -215,7 +216,7 @@ public final class RecordSearch {
 			else if (letters.owns(record) && !record.isNote()) {
 				visitLetter(record, log.resolved().contains(record.offset()));
 			}
-			return ScanDecision.NEXT;
+			return read.incrementAndGet() < MAX_RECORDS;
 		});
 		this.cursor.positions.putAll(scan.next());
 		this.cursor.scanned += sum(scan.next()) - sum(starts);
@@ -251,10 +252,7 @@ public final class RecordSearch {
 			starts.put(partition, Math.max(span.start(), unsearchedEnd(partition, span) - window));
 		});
 		Deadline half = new Deadline(SCAN_TIME.dividedBy(2), this.queue.time()::nanoTime);
-		Scan scan = scanner.scan(starts, ends, Long.MAX_VALUE, SCAN_TIME, (record) -> {
-			visit(record);
-			return ScanDecision.NEXT;
-		});
+		Scan scan = scanner.read(LogSpan.between(starts, ends), SCAN_TIME, this::visit);
 		long scannedBefore = this.cursor.scanned;
 		long mostRead = 0;
 		for (TopicPartition partition : ends.keySet()) {

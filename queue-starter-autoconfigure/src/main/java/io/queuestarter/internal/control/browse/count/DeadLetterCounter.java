@@ -16,6 +16,7 @@ import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.clock.Deadline;
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.control.browse.resolved.LetterLog;
 import io.queuestarter.internal.control.browse.resolved.LetterLogs;
 import io.queuestarter.internal.control.browse.scan.BrowseException;
@@ -23,7 +24,6 @@ import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.LetterSource;
 import io.queuestarter.internal.control.browse.scan.ReadAccess;
 import io.queuestarter.internal.control.browse.scan.Scan;
-import io.queuestarter.internal.control.browse.scan.ScanDecision;
 import io.queuestarter.internal.control.browse.scan.Scanners;
 
 /**
@@ -142,11 +142,9 @@ public final class DeadLetterCounter {
 			return false;
 		}
 		Scan scan = scanner.get()
-			.scan(starts, ends, Long.MAX_VALUE, this.scanners.deadline().within(MAX_TURN_TIME).remaining(),
-					(letter) -> {
-						readers.getOrDefault(letter.partition(), List.of()).forEach((count) -> count.add(letter));
-						return ScanDecision.NEXT;
-					});
+			.read(LogSpan.between(starts, ends), this.scanners.deadline().within(MAX_TURN_TIME).remaining(),
+					(letter) -> readers.getOrDefault(letter.partition(), List.of())
+						.forEach((count) -> count.add(letter)));
 		scan.next()
 			.forEach((partition, next) -> readers.getOrDefault(partition, List.of())
 				.forEach((count) -> count.reached(next)));

@@ -95,7 +95,7 @@ final class PartitionCount {
 	 */
 	void add(DeadLetter letter) {
 		long offset = letter.offset();
-		if (offset >= this.toRead.start() && offset < this.toRead.end() && !this.log.resolved().contains(offset)) {
+		if (this.toRead.contains(offset) && !this.log.resolved().contains(offset)) {
 			Block block = this.blocks.computeIfAbsent(startOf(offset), Block::new);
 			if (offset >= block.next) {
 				block.statistics.add(letter, this.source, this.names);

@@ -19,6 +19,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.QueueException;
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.base.cluster.TopicAdmin;
 import io.queuestarter.internal.base.cluster.UnreadableException;
 import io.queuestarter.internal.control.browse.scan.BrowseException;
@@ -28,7 +29,6 @@ import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.LetterSource;
 import io.queuestarter.internal.control.browse.scan.ReadAccess;
 import io.queuestarter.internal.control.browse.scan.Scan;
-import io.queuestarter.internal.control.browse.scan.ScanDecision;
 import io.queuestarter.internal.control.browse.scan.StoppedBy;
 import io.queuestarter.internal.engine.copies.WriterLabel;
 import io.queuestarter.internal.engine.ledger.AckedSet;
@@ -163,13 +163,12 @@ public final class ResolvedNotes {
 	private static Map<TopicPartition, Map<Long, OffsetRanges>> scan(LetterSource source, LetterScanner scanner,
 			Map<TopicPartition, Long> starts, Map<TopicPartition, Long> ends, Duration timeout) {
 		Map<TopicPartition, Map<Long, OffsetRanges>> found = new HashMap<>();
-		Scan scan = scanner.scan(starts, ends, Long.MAX_VALUE, timeout, (record) -> {
+		Scan scan = scanner.read(LogSpan.between(starts, ends), timeout, (record) -> {
 			if (record.isNote() && Resolved.group(source.group()).equals(record.group())) {
 				found.computeIfAbsent(record.partition(), (partition) -> new HashMap<>())
 					.put(record.offset(), offsetsIn(record.record())
 						.orElseThrow(() -> unreadable(source, record.partition(), record.offset())));
 			}
-			return ScanDecision.NEXT;
 		});
 		if (scan.stoppedBy() != StoppedBy.END) {
 			throw new BrowseException(

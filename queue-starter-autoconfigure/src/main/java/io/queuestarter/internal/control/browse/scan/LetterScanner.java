@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
@@ -112,22 +113,20 @@ public final class LetterScanner implements AutoCloseable {
 	}
 
 	/**
-	 * Reads records until the end offsets, the visitor or a limit stops the scan.
-	 * @param positions start offsets by partition
-	 * @param ends end offsets by partition, exclusive
-	 * @param maxScan maximum number of records to read
+	 * Reads records until the ends of the spans, the visitor or the timeout stops the
+	 * scan.
 	 * @param timeout maximum duration, checked between polls
 	 * @param visitor called on this thread for each record, in offset order within a
-	 * partition
+	 * partition; returns whether the scan continues
 	 * @throws BrowseException if the broker returned an error
 	 */
-	public Scan scan(Map<TopicPartition, Long> positions, Map<TopicPartition, Long> ends, long maxScan,
-			Duration timeout, Function<DeadLetter, ScanDecision> visitor) {
+	public Scan scan(Map<TopicPartition, LogSpan> spans, Duration timeout, Predicate<DeadLetter> visitor) {
 		Deadline deadline = new Deadline(timeout, this.nanoTime);
-		ScanProgress progress = new ScanProgress(positions, ends, maxScan, visitor);
-		Set<TopicPartition> open = progress.open();
+		ScanProgress progress = new ScanProgress(spans, visitor);
+		Map<TopicPartition, Long> ends = progress.open();
+		Set<TopicPartition> open = ends.keySet();
 		if (open.isEmpty()) {
-			return progress.result(StoppedBy.END);
+			return progress.result();
 		}
 		String question = "records of " + open.stream().map(TopicPartition::topic).distinct().sorted().toList();
 		return ask(question, (consumer) -> {
@@ -136,10 +135,23 @@ public final class LetterScanner implements AutoCloseable {
 			if (!consumer.assignment().equals(open)) {
 				consumer.assign(open);
 			}
-			open.forEach((partition) -> consumer.seek(partition, progress.position(partition)));
-			Map<TopicPartition, Long> openEnds = new HashMap<>(ends);
-			openEnds.keySet().retainAll(open);
-			return progress.result(read(openEnds, progress, deadline));
+			open.forEach((partition) -> consumer.seek(partition, Objects.requireNonNull(spans.get(partition)).start()));
+			try {
+				this.reader.readUpTo(ends, deadline, progress::accept, progress::advanceTo);
+				return progress.result();
+			}
+			catch (TimeoutException ex) {
+				return progress.result();
+			}
+		});
+	}
+
+	/** Like {@link #scan}, for a visitor that never stops it. */
+	public Scan read(Map<TopicPartition, LogSpan> spans, Duration timeout,
+			java.util.function.Consumer<DeadLetter> visitor) {
+		return scan(spans, timeout, (record) -> {
+			visitor.accept(record);
+			return true;
 		});
 	}
 
@@ -150,33 +162,19 @@ public final class LetterScanner implements AutoCloseable {
 	public @Nullable ConsumerRecord<byte[], byte[]> record(TopicPartition partition, long offset, Duration timeout) {
 		Deadline deadline = new Deadline(timeout, this.nanoTime);
 		LogSpan span = Objects.requireNonNull(spans(List.of(partition), timeout).get(partition));
-		if (offset < span.start() || offset >= span.end()) {
-			return null;
-		}
+		return span.contains(offset) ? recordInLog(partition, offset, deadline.remaining()) : null;
+	}
+
+	/** Like {@link #record}, for an offset between the start and the end of the log. */
+	public @Nullable ConsumerRecord<byte[], byte[]> recordInLog(TopicPartition partition, long offset,
+			Duration timeout) {
 		AtomicReference<@Nullable ConsumerRecord<byte[], byte[]>> found = new AtomicReference<>();
-		Scan scan = scan(Map.of(partition, offset), Map.of(partition, offset + 1), 1, deadline.remaining(),
-				(letter) -> {
-					found.set((letter.offset() == offset) ? letter.record() : null);
-					return ScanDecision.STOP;
-				});
+		Scan scan = read(Map.of(partition, new LogSpan(offset, offset + 1)), timeout,
+				(letter) -> found.set(letter.record()));
 		if (scan.stoppedBy() == StoppedBy.TIMEOUT) {
 			throw new BrowseException(partition + "@" + offset + " could not be read before the timeout", null);
 		}
 		return found.get();
-	}
-
-	private StoppedBy read(Map<TopicPartition, Long> ends, ScanProgress progress, Deadline deadline) {
-		AtomicReference<@Nullable StoppedBy> limit = new AtomicReference<>();
-		try {
-			boolean isComplete = this.reader.readUpTo(ends, deadline, (records) -> {
-				limit.set(progress.accept(records));
-				return limit.get() == null;
-			}, progress::advanceTo);
-			return isComplete ? StoppedBy.END : Objects.requireNonNullElse(limit.get(), StoppedBy.TIMEOUT);
-		}
-		catch (TimeoutException ex) {
-			return StoppedBy.TIMEOUT;
-		}
 	}
 
 	private <T> T ask(String question, Function<Consumer<byte[], byte[]>, T> call) {

@@ -1,17 +1,14 @@
 package io.queuestarter.internal.control.browse.scan;
 
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
-import java.util.function.Function;
+import java.util.function.Predicate;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.common.TopicPartition;
-import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
 
 /**
@@ -20,84 +17,63 @@ import io.queuestarter.internal.base.repeatable.OrderedCopy;
  */
 final class ScanProgress {
 
-	private final Map<TopicPartition, Long> next;
+	private final Map<TopicPartition, Long> next = new HashMap<>();
 
-	private final Map<TopicPartition, Long> ends;
+	/** The end offsets of the partitions with records left to read. */
+	private final Map<TopicPartition, Long> open = new HashMap<>();
 
-	private final Set<TopicPartition> open = new HashSet<>();
-
-	private final long maxScan;
-
-	private final Function<DeadLetter, ScanDecision> visitor;
+	private final Predicate<DeadLetter> visitor;
 
 	private long scanned;
 
-	ScanProgress(Map<TopicPartition, Long> positions, Map<TopicPartition, Long> ends, long maxScan,
-			Function<DeadLetter, ScanDecision> visitor) {
-		this.next = new HashMap<>(positions);
-		this.ends = ends;
-		this.maxScan = maxScan;
+	private boolean isStopped;
+
+	ScanProgress(Map<TopicPartition, LogSpan> spans, Predicate<DeadLetter> visitor) {
 		this.visitor = visitor;
-		positions.forEach((partition, position) -> {
-			if (position < endOf(partition)) {
-				this.open.add(partition);
+		spans.forEach((partition, span) -> {
+			this.next.put(partition, span.start());
+			if (span.size() > 0) {
+				this.open.put(partition, span.end());
 			}
 		});
 	}
 
-	private long endOf(TopicPartition partition) {
-		return this.ends.getOrDefault(partition, 0L);
-	}
-
-	/** Partitions with records left to read. */
-	Set<TopicPartition> open() {
+	/** A copy of the end offsets that are not reached yet. */
+	Map<TopicPartition, Long> open() {
 		return OrderedCopy.of(this.open);
 	}
 
-	long position(TopicPartition partition) {
-		return Objects.requireNonNull(this.next.get(partition));
-	}
-
-	/** Returns null if the scan continues. */
-	@Nullable StoppedBy accept(ConsumerRecords<byte[], byte[]> records) {
+	/** Returns whether the scan continues. */
+	boolean accept(ConsumerRecords<byte[], byte[]> records) {
 		for (TopicPartition partition : records.partitions()) {
 			for (ConsumerRecord<byte[], byte[]> record : records.records(partition)) {
-				if (!this.open.contains(partition)) {
-					break;
+				if (record.offset() < this.open.getOrDefault(partition, 0L)) {
+					this.scanned++;
+					this.isStopped = !this.visitor.test(new DeadLetter(record, partition));
 				}
-				StoppedBy reason = accept(partition, record);
-				if (reason != null) {
-					return this.open.isEmpty() ? StoppedBy.END : reason;
+				advanceTo(partition, record.offset() + 1);
+				if (this.isStopped) {
+					return false;
 				}
 			}
 		}
-		return null;
-	}
-
-	private @Nullable StoppedBy accept(TopicPartition partition, ConsumerRecord<byte[], byte[]> record) {
-		if (record.offset() >= endOf(partition)) {
-			advanceTo(partition, record.offset());
-			return null;
-		}
-		if (this.scanned >= this.maxScan) {
-			return StoppedBy.MAX_SCAN;
-		}
-		this.scanned++;
-		ScanDecision decision = this.visitor.apply(new DeadLetter(record, partition));
-		advanceTo(partition, record.offset() + 1);
-		return (decision == ScanDecision.STOP) ? StoppedBy.LIMIT : null;
+		return true;
 	}
 
 	/** Advances a partition, also past offsets without records (transaction markers). */
 	void advanceTo(TopicPartition partition, long position) {
-		long end = endOf(partition);
-		this.next.merge(partition, Math.min(position, end), Math::max);
-		if (position >= end) {
-			this.open.remove(partition);
+		Long end = this.open.get(partition);
+		if (end != null) {
+			this.next.merge(partition, Math.min(position, end), Math::max);
+			if (position >= end) {
+				this.open.remove(partition);
+			}
 		}
 	}
 
-	Scan result(StoppedBy reason) {
+	/** The result of a scan that has ended. */
+	Scan result() {
+		StoppedBy reason = this.open.isEmpty() ? StoppedBy.END : this.isStopped ? StoppedBy.LIMIT : StoppedBy.TIMEOUT;
 		return new Scan(this.scanned, OrderedCopy.of(this.next), reason);
 	}
 

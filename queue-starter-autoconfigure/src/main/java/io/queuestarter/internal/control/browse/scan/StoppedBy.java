@@ -14,7 +14,7 @@ public enum StoppedBy {
 	TIMEOUT,
 
 	/**
-	 * The maximum number of records was read or, in a search, compared with the filter.
+	 * A search has compared the maximum number of records with its filter.
 	 */
 	MAX_SCAN,
 

@@ -14,11 +14,11 @@ import org.apache.kafka.common.TopicPartition;
 import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.internal.base.clock.Deadline;
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.LetterSource;
 import io.queuestarter.internal.control.browse.scan.Scan;
-import io.queuestarter.internal.control.browse.scan.ScanDecision;
 import io.queuestarter.internal.control.browse.scan.StoppedBy;
 import io.queuestarter.internal.engine.delivery.range.RangeMemory;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
@@ -107,35 +107,34 @@ public final class BackwardSearch<T> {
 
 	/** Reads the next chunk of each partition that has no buffered match. */
 	private void read(LetterScanner scanner, long chunkSize, Deadline deadline) {
-		Map<TopicPartition, Long> starts = new HashMap<>();
-		Map<TopicPartition, Long> ends = new HashMap<>();
+		Map<TopicPartition, LogSpan> chunks = new HashMap<>();
 		long size = Math.max(2, Math.min(chunkSize,
 				LARGEST_ROUND / Math.max(1, this.tails.values().stream().filter(Tail::mustBeRead).count())));
 		this.tails.forEach((partition, tail) -> {
 			if (tail.mustBeRead()) {
-				ends.put(partition, tail.unread.end());
-				starts.put(partition, Math.max(tail.unread.first(0), tail.unread.end() - size));
+				long end = tail.unread.end();
+				chunks.put(partition, new LogSpan(Math.max(tail.unread.first(0), end - size), end));
 			}
 		});
-		Scan scan = scanner.scan(starts, ends, Long.MAX_VALUE, deadline.remaining(), this::visit);
+		Scan scan = scanner.read(chunks, deadline.remaining(), this::visit);
 		this.scanned += scan.scanned();
-		starts.forEach((partition, start) -> {
+		chunks.forEach((partition, chunk) -> {
 			Tail tail = Objects.requireNonNull(this.tails.get(partition));
 			// After a timeout, the newest letters of the chunk are missing, so it must
 			// be read again.
-			if (scan.next().getOrDefault(partition, start) < tail.unread.end()) {
+			if (scan.next().getOrDefault(partition, chunk.start()) < chunk.end()) {
 				tail.matches.clear();
 			}
 			else {
 				// If the buffer is full, older matches of this chunk may have been
 				// dropped. So the offsets below the oldest buffered match stay unread.
-				tail.unread = tail.unread
-					.below((tail.matches.size() < this.search.limit()) ? start : tail.matches.getFirst().offset());
+				tail.unread = tail.unread.below(
+						(tail.matches.size() < this.search.limit()) ? chunk.start() : tail.matches.getFirst().offset());
 			}
 		});
 	}
 
-	private ScanDecision visit(DeadLetter letter) {
+	private void visit(DeadLetter letter) {
 		Tail tail = Objects.requireNonNull(this.tails.get(letter.partition()));
 		tail.earliest = Math.min(tail.earliest, letter.record().timestamp());
 		if (tail.unread.contains(letter.offset()) && this.source.owns(letter)) {
@@ -151,7 +150,6 @@ public final class BackwardSearch<T> {
 		if (tail.matches.size() > this.search.limit()) {
 			tail.matches.remove();
 		}
-		return ScanDecision.NEXT;
 	}
 
 	/**

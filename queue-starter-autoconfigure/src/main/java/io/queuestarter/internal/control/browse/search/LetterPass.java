@@ -9,12 +9,12 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
 import io.queuestarter.internal.base.clock.Deadline;
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.control.browse.resolved.LetterLog;
 import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.Scan;
-import io.queuestarter.internal.control.browse.scan.ScanDecision;
 
 /**
  * One pass over all dead letters at the offsets that a filter allows, as the dry run of a
@@ -72,9 +72,9 @@ public final class LetterPass {
 		}
 		ScanPlan plan = ScanPlan.of(logs, this.search, (partition) -> this.positions.getOrDefault(partition, 0L),
 				scanner, deadline);
-		Scan scan = scanner.scan(plan.positions(), plan.ends(), Long.MAX_VALUE, deadline.remaining(), (letter) -> {
+		Scan scan = scanner.scan(LogSpan.between(plan.positions(), plan.ends()), deadline.remaining(), (letter) -> {
 			this.visitor.accept(letter, plan.isResolved(letter));
-			return this.isFull.getAsBoolean() ? ScanDecision.STOP : ScanDecision.NEXT;
+			return !this.isFull.getAsBoolean();
 		});
 		plan.positions().putAll(scan.next());
 		this.positions.putAll(scan.next());

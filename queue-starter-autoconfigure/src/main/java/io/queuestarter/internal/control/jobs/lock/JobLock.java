@@ -15,7 +15,6 @@ import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.errors.InvalidSessionTimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -71,12 +70,7 @@ public final class JobLock implements ConsumerRebalanceListener {
 	public static Set<String> subscription(KafkaCluster cluster, String group, Collection<String> topics) {
 		Set<String> all = new HashSet<>(topics);
 		List<String> committed = cluster.groups().commits(group).keySet().stream().map(TopicPartition::topic).toList();
-		cluster.topics()
-			.states(committed)
-			.values()
-			.stream()
-			.filter((topic) -> topic.allows(AclOperation.READ))
-			.forEach((topic) -> all.add(topic.name()));
+		cluster.topics().readable(committed).forEach((topic) -> all.add(topic.name()));
 		return all;
 	}
 

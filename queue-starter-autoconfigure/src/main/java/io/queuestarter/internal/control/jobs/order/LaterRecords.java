@@ -2,7 +2,6 @@ package io.queuestarter.internal.control.jobs.order;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -13,7 +12,6 @@ import java.util.Set;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.acl.AclOperation;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.Deadline;
@@ -205,7 +203,7 @@ public final class LaterRecords {
 			Origin version = letter.version();
 			TopicPartition partition = KeyHistories.partitionOf(version);
 			LogSpan span = spans.get(partition);
-			if (span == null || version.offset() < span.start() || version.offset() >= span.end() || version
+			if (span == null || !span.contains(version.offset()) || version
 				.isFromOtherTopicThan(Origin.shortId(Objects.requireNonNull(topics.get(version.topic())).identity()))) {
 				this.gone.add(letter);
 			}
@@ -257,17 +255,14 @@ public final class LaterRecords {
 
 	/** The partitions of those side topics that exist and may be read. */
 	private static List<TopicPartition> sidePartitions(Queue queue, Set<String> sourceTopics) {
-		List<TopicPartition> partitions = new ArrayList<>();
-		if (queue.topics().sideTopics().areConfigured()) {
-			queue.cluster()
-				.topics()
-				.states(sourceTopics.stream().map(queue.topics().sideTopics()::nameFor).toList())
-				.values()
-				.stream()
-				.filter((topic) -> topic.allows(AclOperation.READ))
-				.forEach((topic) -> partitions.addAll(topic.partitions()));
-		}
-		return partitions;
+		SideTopics side = queue.topics().sideTopics();
+		List<String> names = side.areConfigured() ? sourceTopics.stream().map(side::nameFor).toList() : List.of();
+		return queue.cluster()
+			.topics()
+			.readable(names)
+			.stream()
+			.flatMap((topic) -> topic.partitions().stream())
+			.toList();
 	}
 
 	/** Whether a letter that was added is superseded, by what has been read. */

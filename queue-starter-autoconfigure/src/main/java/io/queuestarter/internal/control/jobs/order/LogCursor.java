@@ -14,7 +14,6 @@ import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.Scan;
-import io.queuestarter.internal.control.browse.scan.ScanDecision;
 import io.queuestarter.internal.control.browse.scan.StoppedBy;
 
 /**
@@ -55,10 +54,7 @@ final class LogCursor {
 	/** Returns whether the ends were reached before the deadline. */
 	boolean read(LetterScanner scanner, Deadline deadline, Consumer<DeadLetter> visitor) {
 		long before = left();
-		Scan scan = scanner.scan(this.positions, this.ends, Long.MAX_VALUE, deadline.remaining(), (record) -> {
-			visitor.accept(record);
-			return ScanDecision.NEXT;
-		});
+		Scan scan = scanner.read(LogSpan.between(this.positions, this.ends), deadline.remaining(), visitor);
 		this.positions.putAll(scan.next());
 		this.scanned += before - left();
 		return scan.stoppedBy() == StoppedBy.END;

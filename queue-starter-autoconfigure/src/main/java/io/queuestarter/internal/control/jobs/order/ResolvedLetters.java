@@ -19,7 +19,6 @@ import io.queuestarter.internal.control.browse.resolved.LetterLogs;
 import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.LetterSource;
-import io.queuestarter.internal.control.browse.scan.ScanDecision;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.queue.Queue;
 
@@ -67,9 +66,9 @@ final class ResolvedLetters {
 		if (retention != null && retention.time() != null && retention.bytes() == null) {
 			since.set(this.queue.time().brokerNow().minus(retention.time()).toEpochMilli());
 		}
-		scanner.scan(Map.of(partition, span.start()), Map.of(partition, span.end()), 1, TIMEOUT, (first) -> {
+		scanner.scan(Map.of(partition, span), TIMEOUT, (first) -> {
 			since.accumulateAndGet(first.record().timestamp(), Math::min);
-			return ScanDecision.STOP;
+			return false;
 		});
 		return since.get();
 	}

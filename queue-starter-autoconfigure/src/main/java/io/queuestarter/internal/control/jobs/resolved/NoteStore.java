@@ -1,7 +1,6 @@
 package io.queuestarter.internal.control.jobs.resolved;
 
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
@@ -51,15 +50,9 @@ public final class NoteStore implements AutoCloseable {
 
 	/** Returns the resolved offsets in the notes that the commits refer to. */
 	Map<TopicPartition, OffsetRanges> read(Map<TopicPartition, OffsetAndMetadata> commits) {
-		List<LetterScanner> opened = new ArrayList<>();
-		try {
-			return ResolvedNotes.read(this.source, commits, () -> {
-				opened.add(LetterScanner.open(this.source.access(), this.source.cluster().time()::nanoTime));
-				return opened.get(0);
-			}, TIMEOUT);
-		}
-		finally {
-			opened.forEach(LetterScanner::close);
+		// The scanner connects only if there are notes.
+		try (LetterScanner scanner = LetterScanner.open(this.source.access(), this.source.cluster().time()::nanoTime)) {
+			return ResolvedNotes.read(this.source, commits, () -> scanner, TIMEOUT);
 		}
 	}
 

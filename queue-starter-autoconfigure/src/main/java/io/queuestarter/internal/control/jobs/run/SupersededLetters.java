@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.clock.Deadline;
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.Scan;
-import io.queuestarter.internal.control.browse.scan.ScanDecision;
 import io.queuestarter.internal.control.browse.scan.StoppedBy;
 import io.queuestarter.internal.control.jobs.model.Job;
 import io.queuestarter.internal.control.jobs.model.JobTarget;
@@ -176,7 +176,7 @@ final class SupersededLetters {
 
 	private boolean addLetters(Deadline slice) {
 		while (!this.adding.isEmpty() && !slice.isOver()) {
-			Scan scan = this.scanner.scan(this.adding, this.ends, Long.MAX_VALUE, slice.remaining(), this::add);
+			Scan scan = this.scanner.scan(LogSpan.between(this.adding, this.ends), slice.remaining(), this::add);
 			this.adding.putAll(scan.next());
 			this.adding.keySet()
 				.removeIf(
@@ -185,10 +185,11 @@ final class SupersededLetters {
 		return this.adding.isEmpty();
 	}
 
-	private ScanDecision add(DeadLetter letter) {
+	/** Returns whether its partition has room for more. */
+	private boolean add(DeadLetter letter) {
 		KeyedLetter keyed = this.mayBeMoved.test(letter) ? this.records.describe(letter) : null;
 		if (keyed == null) {
-			return ScanDecision.NEXT;
+			return true;
 		}
 		this.records.add(keyed);
 		long offset = keyed.version().offset();
@@ -196,7 +197,7 @@ final class SupersededLetters {
 				&& !this.movedEarly.contains(Position.of(letter))) {
 			this.late.computeIfAbsent(keyOf(keyed), (key) -> new TreeMap<>()).putIfAbsent(offset, Position.of(letter));
 		}
-		return (this.room.merge(letter.partition(), -1, Integer::sum) > 0) ? ScanDecision.NEXT : ScanDecision.STOP;
+		return this.room.merge(letter.partition(), -1, Integer::sum) > 0;
 	}
 
 	private static List<Object> keyOf(KeyedLetter letter) {

@@ -25,7 +25,6 @@ import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.control.browse.scan.BrowseException;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.Scan;
-import io.queuestarter.internal.control.browse.scan.ScanDecision;
 import io.queuestarter.internal.control.browse.scan.StoppedBy;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.journal.RecordEvent;
@@ -250,18 +249,17 @@ public final class JournalLookup {
 			return span.start() >= span.end();
 		}
 		Predicate<byte[]> isPage = ReportKey.pagesOf(this.queue.group());
-		Scan scan = scanner.scan(Map.of(partition, span.start()), Map.of(partition, span.end()), Long.MAX_VALUE,
-				deadline.remaining(), (found) -> {
-					ConsumerRecord<byte[], byte[]> record = found.record();
-					if (record.key() != null && record.value() != null && isPage.test(record.key())) {
-						this.unparsed.put(ByteBuffer.wrap(record.key()), record.value());
-					}
-					if (++this.scanned % RECORDS_PER_PARSE != 0 && this.unparsed.size() < MAX_UNPARSED) {
-						return ScanDecision.NEXT;
-					}
-					parse();
-					return isEnough.getAsBoolean() ? ScanDecision.STOP : ScanDecision.NEXT;
-				});
+		Scan scan = scanner.scan(Map.of(partition, span), deadline.remaining(), (found) -> {
+			ConsumerRecord<byte[], byte[]> record = found.record();
+			if (record.key() != null && record.value() != null && isPage.test(record.key())) {
+				this.unparsed.put(ByteBuffer.wrap(record.key()), record.value());
+			}
+			if (++this.scanned % RECORDS_PER_PARSE != 0 && this.unparsed.size() < MAX_UNPARSED) {
+				return true;
+			}
+			parse();
+			return !isEnough.getAsBoolean();
+		});
 		parse();
 		if (scan.stoppedBy() == StoppedBy.TIMEOUT) {
 			this.problem = "Topic '" + partition.topic() + "' could not be read within kafka-queue.dlq.search.timeout.";
