@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -102,22 +103,18 @@ public final class DeadLetterJobs implements SmartLifecycle {
 
 	/** Number of active jobs of a queue on this instance. */
 	public synchronized long active(String queue) {
-		return this.jobs.values()
-			.stream()
-			.filter((job) -> job.queue().equals(queue) && !job.status().isEnded())
-			.count();
+		return activeJobs(queue).count();
+	}
+
+	private Stream<Job> activeJobs(String queue) {
+		return this.jobs.values().stream().filter((job) -> job.queue().equals(queue) && !job.status().isEnded());
 	}
 
 	/**
 	 * The active jobs of a queue on this instance that have made no progress for a time.
 	 */
 	public synchronized List<JobView> stalled(String queue, Duration time) {
-		return this.jobs.values()
-			.stream()
-			.filter((job) -> job.queue().equals(queue) && !job.status().isEnded()
-					&& job.withoutProgress().compareTo(time) >= 0)
-			.map(Job::view)
-			.toList();
+		return activeJobs(queue).filter((job) -> job.withoutProgress().compareTo(time) >= 0).map(Job::view).toList();
 	}
 
 	/**
@@ -128,13 +125,9 @@ public final class DeadLetterJobs implements SmartLifecycle {
 	public JobView start(Queue queue, JobRequest request) {
 		Job job;
 		synchronized (this) {
-			this.jobs.values()
-				.stream()
-				.filter((other) -> other.queue().equals(queue.id()) && !other.status().isEnded())
-				.findFirst()
-				.ifPresent((other) -> {
-					throw new JobRunningException(other.id(), this.instance, null);
-				});
+			activeJobs(queue.id()).findFirst().ifPresent((other) -> {
+				throw new JobRunningException(other.id(), this.instance, null);
+			});
 			if (!this.running) {
 				throw new JobFailedException("The application is shutting down", null);
 			}
@@ -142,7 +135,7 @@ public final class DeadLetterJobs implements SmartLifecycle {
 			this.jobs.put(job.id(), job);
 		}
 		try {
-			JobLock.Owner owner = JobLock.owner(queue.cluster(), Resolved.group(queue.group()), null);
+			JobLock.Owner owner = JobLock.owner(queue.cluster().groups(), Resolved.group(queue.group()), null);
 			if (owner != null) {
 				throw new JobRunningException(owner.job(), owner.instance(), owner.host());
 			}

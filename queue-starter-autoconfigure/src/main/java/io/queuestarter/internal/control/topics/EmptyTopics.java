@@ -1,11 +1,11 @@
 package io.queuestarter.internal.control.topics;
 
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.apache.kafka.common.IsolationLevel;
@@ -27,10 +27,7 @@ final class EmptyTopics {
 	private final KafkaCluster cluster;
 
 	@GuardedBy("this")
-	private final Set<String> asked = new HashSet<>();
-
-	@GuardedBy("this")
-	private final Set<String> empty = new HashSet<>();
+	private final Map<String, Boolean> isEmpty = new HashMap<>();
 
 	EmptyTopics(KafkaCluster cluster) {
 		this.cluster = cluster;
@@ -41,21 +38,18 @@ final class EmptyTopics {
 	 * topic. A topic whose offsets are unknown does not count as empty.
 	 */
 	synchronized List<String> among(Collection<String> topics) {
-		List<String> unknown = new ArrayList<>(topics);
-		unknown.removeAll(this.asked);
+		List<String> unknown = topics.stream().filter((topic) -> !this.isEmpty.containsKey(topic)).toList();
 		if (!unknown.isEmpty()) {
-			this.empty.addAll(findEmpty(unknown));
-			this.asked.addAll(unknown);
+			Set<String> empty = findEmpty(unknown);
+			unknown.forEach((topic) -> this.isEmpty.put(topic, empty.contains(topic)));
 		}
-		List<String> found = new ArrayList<>(topics);
-		found.retainAll(this.empty);
-		return found;
+		return topics.stream().filter((topic) -> this.isEmpty.getOrDefault(topic, false)).toList();
 	}
 
 	/**
 	 * A topic is empty if the start offset equals the end offset in all its partitions.
 	 */
-	private List<String> findEmpty(List<String> names) {
+	private Set<String> findEmpty(List<String> names) {
 		TopicAdmin admin = this.cluster.topics().withDenialBackoff();
 		List<TopicState> topics = admin.readable(names);
 		List<TopicPartition> partitions = topics.stream().flatMap((topic) -> topic.partitions().stream()).toList();
@@ -64,7 +58,7 @@ final class EmptyTopics {
 		return topics.stream()
 			.filter((topic) -> spans.keySet().containsAll(topic.partitions()))
 			.map(TopicState::name)
-			.toList();
+			.collect(Collectors.toSet());
 	}
 
 }

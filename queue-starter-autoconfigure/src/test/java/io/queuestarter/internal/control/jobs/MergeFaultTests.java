@@ -375,7 +375,7 @@ class MergeFaultTests {
 	}
 
 	private static boolean isOwner(String id) {
-		JobLock.Owner owner = JobLock.owner(Broker.cluster(Map.of()), "fault.dlq", null);
+		JobLock.Owner owner = JobLock.owner(Broker.cluster(Map.of()).groups(), "fault.dlq", null);
 		return owner != null && owner.job().equals(id);
 	}
 

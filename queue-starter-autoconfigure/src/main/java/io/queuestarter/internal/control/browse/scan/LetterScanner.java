@@ -141,6 +141,7 @@ public final class LetterScanner implements AutoCloseable {
 				return progress.result();
 			}
 			catch (TimeoutException ex) {
+				// The deadline came while a position was being reset.
 				return progress.result();
 			}
 		});

@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.ToLongFunction;
@@ -53,11 +54,7 @@ public final class LetterCursor {
 		Map<TopicPartition, Long> window = new HashMap<>();
 		Set<String> topics = new HashSet<>();
 		int length = 0;
-		for (Map.Entry<TopicPartition, Long> open : plan.open()
-			.entrySet()
-			.stream()
-			.sorted(Map.Entry.comparingByKey(ORDER))
-			.toList()) {
+		for (Map.Entry<TopicPartition, Long> open : sorted(plan.open()).entrySet()) {
 			length += MAX_POSITION_LENGTH + (topics.add(open.getKey().topic()) ? open.getKey().topic().length() : 0);
 			if (length > MAX_LENGTH) {
 				break;
@@ -95,19 +92,18 @@ public final class LetterCursor {
 	}
 
 	static String write(Map<TopicPartition, Long> positions) {
-		Map<String, Map<Integer, Long>> topics = new TreeMap<>();
-		positions.forEach((partition, position) -> topics.computeIfAbsent(partition.topic(), (topic) -> new TreeMap<>())
-			.put(partition.partition(), position));
-		StringBuilder text = new StringBuilder();
-		topics.forEach((topic, partitions) -> {
-			text.append(text.isEmpty() ? "" : ",").append(topic).append('/');
-			String separator = "";
-			for (Map.Entry<Integer, Long> position : partitions.entrySet()) {
-				text.append(separator).append(position.getKey()).append(':').append(position.getValue());
-				separator = ",";
-			}
-		});
+		StringJoiner text = new StringJoiner(",");
+		Set<String> topics = new HashSet<>();
+		sorted(positions)
+			.forEach((partition, position) -> text.add((topics.add(partition.topic()) ? partition.topic() + "/" : "")
+					+ partition.partition() + ":" + position));
 		return text.toString();
+	}
+
+	private static Map<TopicPartition, Long> sorted(Map<TopicPartition, Long> positions) {
+		Map<TopicPartition, Long> sorted = new TreeMap<>(ORDER);
+		sorted.putAll(positions);
+		return sorted;
 	}
 
 	/**

@@ -7,15 +7,14 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.base.context.ContextRules;
 import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.base.names.TimeParser;
@@ -32,8 +31,7 @@ public final class LetterFilter {
 	/**
 	 * Filter without conditions: matches every dead letter.
 	 */
-	public static final LetterFilter NONE = new LetterFilter(
-			new Parser(ContextRules.NONE, new ContentSearch(null, null)));
+	public static final LetterFilter NONE = new LetterFilter(ContextRules.NONE, new ContentSearch(null, null));
 
 	/**
 	 * Names of the conditions.
@@ -41,32 +39,36 @@ public final class LetterFilter {
 	public static final List<String> PARAMETERS = List.of("exception", "reason", "header", "key", "contains", "topic",
 			"partition", "offsets", "from", "to", "lane");
 
-	private final Map<String, Object> parsedValues;
-
-	private final List<Predicate<DeadLetter>> conditions;
-
-	/** Those of the conditions that need no decoding. */
-	private final List<Predicate<DeadLetter>> plainConditions;
-
-	private final @Nullable String topic;
-
-	private final @Nullable Integer partition;
-
-	private final @Nullable LetterOffsets offsets;
-
-	private final @Nullable Instant from;
+	private final ContextRules rules;
 
 	private final ContentSearch content;
 
-	private LetterFilter(Parser parser) {
-		this.content = parser.content;
-		this.parsedValues = Collections.unmodifiableMap(new LinkedHashMap<>(parser.parsedValues));
-		this.conditions = Stream.concat(parser.conditions.stream(), parser.contentConditions.stream()).toList();
-		this.plainConditions = List.copyOf(parser.conditions);
-		this.topic = parser.topic;
-		this.partition = parser.partition;
-		this.offsets = parser.offsets;
-		this.from = parser.from;
+	// Only parse() changes the following fields.
+
+	private final Map<String, Object> parsedValues = new LinkedHashMap<>();
+
+	private final Map<String, Object> readOnlyValues = Collections.unmodifiableMap(this.parsedValues);
+
+	/** The conditions that need no decoding. */
+	private final List<Predicate<DeadLetter>> plainConditions = new ArrayList<>();
+
+	/**
+	 * Conditions on keys and payloads. They are tested last, so that a letter is decoded
+	 * only if it meets all other conditions.
+	 */
+	private final List<Predicate<DeadLetter>> contentConditions = new ArrayList<>();
+
+	private @Nullable String topic;
+
+	private @Nullable Integer partition;
+
+	private @Nullable LetterOffsets offsets;
+
+	private @Nullable Instant from;
+
+	private LetterFilter(ContextRules rules, ContentSearch content) {
+		this.rules = rules;
+		this.content = content;
 	}
 
 	/** Compares keys and payloads for this filter. */
@@ -93,7 +95,7 @@ public final class LetterFilter {
 	 */
 	public static LetterFilter parse(Map<String, ? extends @Nullable String> parameters, ContextRules rules,
 			ContentSearch content) {
-		Parser parser = new Parser(rules, content);
+		LetterFilter filter = new LetterFilter(rules, content);
 		parameters.forEach((name, value) -> {
 			if (!PARAMETERS.contains(name)) {
 				throw new InvalidParameterException(name, (value != null) ? value : "", PARAMETERS);
@@ -102,25 +104,29 @@ public final class LetterFilter {
 		for (String name : PARAMETERS) {
 			String value = parameters.get(name);
 			if (value != null && !value.isBlank()) {
-				parser.accept(name, value);
+				filter.accept(name, value);
 			}
 		}
-		return new LetterFilter(parser);
+		return filter;
 	}
 
 	/** Whether a dead letter matches all conditions. */
 	public boolean matches(DeadLetter letter) {
-		for (Predicate<DeadLetter> condition : this.conditions) {
+		return mayMatch(letter) && meets(letter, this.contentConditions);
+	}
+
+	/** Whether a letter meets the conditions other than those on its key and payload. */
+	public boolean mayMatch(DeadLetter letter) {
+		return meets(letter, this.plainConditions);
+	}
+
+	private static boolean meets(DeadLetter letter, List<Predicate<DeadLetter>> conditions) {
+		for (Predicate<DeadLetter> condition : conditions) {
 			if (!condition.test(letter)) {
 				return false;
 			}
 		}
 		return true;
-	}
-
-	/** Whether a letter meets the conditions other than those on its key and payload. */
-	public boolean mayMatch(DeadLetter letter) {
-		return this.plainConditions.stream().allMatch((condition) -> condition.test(letter));
 	}
 
 	/**
@@ -135,7 +141,7 @@ public final class LetterFilter {
 
 	/** The parsed values, by name of the condition. */
 	public Map<String, Object> parsedValues() {
-		return this.parsedValues;
+		return this.readOnlyValues;
 	}
 
 	/**
@@ -145,23 +151,16 @@ public final class LetterFilter {
 	public boolean admits(TopicPartition candidate) {
 		return (this.topic == null || this.topic.equals(candidate.topic()))
 				&& (this.partition == null || this.partition == candidate.partition())
-				&& (this.offsets == null || this.offsets.lowest(candidate).isPresent());
+				&& (this.offsets == null || this.offsets.spanOf(candidate).isPresent());
 	}
 
 	/**
-	 * Lowest offset of a partition that can match; empty without an {@code offsets}
-	 * condition for the partition.
+	 * Narrows a span to the offsets that can match, if an {@code offsets} condition names
+	 * its partition. The result may start after its end.
 	 */
-	public OptionalLong lowest(TopicPartition candidate) {
-		return (this.offsets != null) ? this.offsets.lowest(candidate) : OptionalLong.empty();
-	}
-
-	/**
-	 * Highest offset of a partition that can match, inclusive; empty without an {@code
-	 * offsets} condition for the partition.
-	 */
-	public OptionalLong highest(TopicPartition candidate) {
-		return (this.offsets != null) ? this.offsets.highest(candidate) : OptionalLong.empty();
+	public LogSpan narrow(TopicPartition candidate, LogSpan span) {
+		LogSpan named = (this.offsets != null) ? this.offsets.spanOf(candidate).orElse(span) : span;
+		return new LogSpan(Math.max(span.start(), named.start()), Math.min(span.end(), named.end()));
 	}
 
 	/** The dead-letter topic that the filter names, or {@code null} if it names none. */
@@ -182,161 +181,129 @@ public final class LetterFilter {
 		return this.parsedValues.toString();
 	}
 
-	/** Parses conditions. <em>Not thread-safe.</em> */
-	private static final class Parser {
-
-		private final Map<String, Object> parsedValues = new LinkedHashMap<>();
-
-		private final List<Predicate<DeadLetter>> conditions = new ArrayList<>();
-
-		private @Nullable String topic;
-
-		private @Nullable Integer partition;
-
-		private @Nullable LetterOffsets offsets;
-
-		private @Nullable Instant from;
-
-		private final ContextRules rules;
-
-		private final ContentSearch content;
-
-		/**
-		 * Conditions on keys and payloads. They are tested last, so that a letter is
-		 * decoded only if it meets all other conditions.
-		 */
-		private final List<Predicate<DeadLetter>> contentConditions = new ArrayList<>();
-
-		Parser(ContextRules rules, ContentSearch content) {
-			this.content = content;
-			this.rules = rules;
+	private void accept(String name, String value) {
+		String trimmed = value.trim();
+		switch (name) {
+			case "exception" ->
+				add(name, trimmed, (letter) -> isNamed(letter.exception(), trimmed) || isNamed(letter.cause(), trimmed)
+						|| (trimmed.equals(DeadLetter.UNKNOWN) && letter.exception() == null));
+			case "reason" -> reason(trimmed);
+			case "header" -> header(value);
+			case "key", "contains" -> {
+				this.parsedValues.put(name, value);
+				this.contentConditions
+					.add(name.equals("key") ? this.content.hasKey(value) : this.content.contains(value));
+			}
+			case "topic" -> {
+				this.topic = trimmed;
+				add(name, trimmed, (letter) -> letter.record().topic().equals(trimmed));
+			}
+			case "partition" -> partition(trimmed);
+			case "offsets" -> offsets(trimmed);
+			case "from" -> {
+				Instant instant = instant(name, trimmed);
+				this.from = instant;
+				add(name, instant, (letter) -> !letter.timestamp().isBefore(instant));
+			}
+			case "to" -> to(trimmed);
+			case "lane" -> lane(trimmed);
+			default -> throw new IllegalArgumentException("Unknown condition '" + name + "'");
 		}
+	}
 
-		void accept(String name, String value) {
-			String trimmed = value.trim();
-			switch (name) {
-				case "exception" -> add(name, trimmed,
-						(letter) -> isNamed(letter.exception(), trimmed) || isNamed(letter.cause(), trimmed)
-								|| (trimmed.equals(DeadLetter.UNKNOWN) && letter.exception() == null));
-				case "reason" -> reason(trimmed);
-				case "header" -> header(value);
-				case "key", "contains" -> {
-					this.parsedValues.put(name, value);
-					this.contentConditions
-						.add(name.equals("key") ? this.content.hasKey(value) : this.content.contains(value));
+	private void add(String name, Object value, Predicate<DeadLetter> condition) {
+		this.parsedValues.put(name, value);
+		this.plainConditions.add(condition);
+	}
+
+	/** Compares the fully qualified or the simple class name. */
+	private static boolean isNamed(@Nullable String type, String name) {
+		return type != null && (type.equals(name)
+				|| (name.indexOf('.') < 0 && (type.endsWith("." + name) || type.endsWith("$" + name))));
+	}
+
+	private void reason(String value) {
+		String tag = DeadLetterReason.named(value)
+			.orElseThrow(() -> new InvalidParameterException("reason", value,
+					Arrays.stream(DeadLetterReason.values()).map(DeadLetterReason::tag).toList()))
+			.tag();
+		add("reason", tag, (letter) -> tag.equals(letter.reason()));
+	}
+
+	private void header(String value) {
+		int separator = value.indexOf('=');
+		String name = ((separator < 0) ? value : value.substring(0, separator)).trim();
+		// Taken as a name, "tenant: blue" would find nothing, and not say why.
+		if (name.isEmpty() || name.contains(": ")) {
+			throw new InvalidParameterException("header", value, "name=value", "name");
+		}
+		if (separator < 0) {
+			add("header", name, (letter) -> letter.record().headers().lastHeader(name) != null);
+			return;
+		}
+		String wanted = value.substring(separator + 1);
+		ByteSearch text = new ByteSearch(wanted);
+		add("header", name + value.substring(separator), (letter) -> {
+			for (Header header : letter.record().headers().headers(name)) {
+				if (text.isAllOf(header.value())
+						|| (wanted.startsWith("0x") && wanted.equals(LenientHeaders.text(header.value())))) {
+					return true;
 				}
-				case "topic" -> {
-					this.topic = trimmed;
-					add(name, trimmed, (letter) -> letter.record().topic().equals(trimmed));
-				}
-				case "partition" -> partition(trimmed);
-				case "offsets" -> offsets(trimmed);
-				case "from" -> {
-					Instant instant = instant(name, trimmed);
-					this.from = instant;
-					add(name, instant, (letter) -> !letter.timestamp().isBefore(instant));
-				}
-				case "to" -> to(trimmed);
-				case "lane" -> lane(trimmed);
-				default -> throw new IllegalArgumentException("Unknown condition '" + name + "'");
 			}
-		}
+			return false;
+		});
+	}
 
-		private void add(String name, Object value, Predicate<DeadLetter> condition) {
-			this.parsedValues.put(name, value);
-			this.conditions.add(condition);
+	/** An unknown lane is an error, not an empty result. */
+	private void lane(String value) {
+		if (!this.rules.lanes().contains(value)) {
+			throw new InvalidParameterException("lane", value, List.copyOf(this.rules.lanes()));
 		}
+		add("lane", value, (letter) -> this.rules.of(letter.record().headers()).lane().equals(value));
+	}
 
-		/** Compares the fully qualified or the simple class name. */
-		private static boolean isNamed(@Nullable String type, String name) {
-			return type != null && (type.equals(name)
-					|| (name.indexOf('.') < 0 && (type.endsWith("." + name) || type.endsWith("$" + name))));
+	private void partition(String value) {
+		if (!value.matches("[0-9]{1,9}")) {
+			throw new InvalidParameterException("partition", value, "an integer of 0 or more");
 		}
+		int number = Integer.parseInt(value);
+		this.partition = number;
+		add("partition", number, (letter) -> letter.record().partition() == number);
+	}
 
-		private void reason(String value) {
-			String tag = DeadLetterReason.named(value)
-				.orElseThrow(() -> new InvalidParameterException("reason", value,
-						Arrays.stream(DeadLetterReason.values()).map(DeadLetterReason::tag).toList()))
-				.tag();
-			add("reason", tag, (letter) -> tag.equals(letter.reason()));
+	private void offsets(String value) {
+		LetterOffsets named = LetterOffsets.parse(value);
+		if (named == null) {
+			throw new InvalidParameterException("offsets", value,
+					"partition@offset or partition@first-last, such as 0@88,0@90-120 or trips-dlq-0@88");
 		}
+		this.offsets = named;
+		add("offsets", value, (letter) -> named.contains(letter.partition(), letter.offset()));
+	}
 
-		private void header(String value) {
-			int separator = value.indexOf('=');
-			String name = ((separator < 0) ? value : value.substring(0, separator)).trim();
-			// Taken as a name, "tenant: blue" would find nothing, and not say why.
-			if (name.isEmpty() || name.contains(": ")) {
-				throw new InvalidParameterException("header", value, "name=value", "name");
-			}
-			if (separator < 0) {
-				add("header", name, (letter) -> letter.record().headers().lastHeader(name) != null);
-				return;
-			}
-			String wanted = value.substring(separator + 1);
-			ByteSearch text = new ByteSearch(wanted);
-			add("header", name + value.substring(separator), (letter) -> {
-				for (Header header : letter.record().headers().headers(name)) {
-					if (text.isAllOf(header.value())
-							|| (wanted.startsWith("0x") && wanted.equals(LenientHeaders.text(header.value())))) {
-						return true;
-					}
-				}
-				return false;
-			});
+	/** Parsed after {@code from}. */
+	private void to(String value) {
+		Instant instant = instant("to", value);
+		Instant start = this.from;
+		if (start != null && !start.isBefore(instant)) {
+			throw new InvalidParameterException("to", value, "a time after 'from', " + start);
 		}
+		add("to", instant, (letter) -> letter.timestamp().isBefore(instant));
+	}
 
-		/** An unknown lane is an error, not an empty result. */
-		private void lane(String value) {
-			if (!this.rules.lanes().contains(value)) {
-				throw new InvalidParameterException("lane", value, List.copyOf(this.rules.lanes()));
-			}
-			add("lane", value, (letter) -> this.rules.of(letter.record().headers()).lane().equals(value));
+	private static Instant instant(String name, String value) {
+		long millis;
+		try {
+			millis = TimeParser.toMillis(LenientHeaders.unquoted(value));
 		}
-
-		private void partition(String value) {
-			if (!value.matches("[0-9]{1,9}")) {
-				throw new InvalidParameterException("partition", value, "an integer of 0 or more");
-			}
-			int number = Integer.parseInt(value);
-			this.partition = number;
-			add("partition", number, (letter) -> letter.record().partition() == number);
+		catch (TimeParser.NoTimeException ex) {
+			throw new InvalidParameterException(name, value,
+					ex.getMessage() + (value.contains(" ") ? "; in a URL, write + as %2B" : ""));
 		}
-
-		private void offsets(String value) {
-			LetterOffsets named = LetterOffsets.parse(value);
-			if (named == null) {
-				throw new InvalidParameterException("offsets", value,
-						"partition@offset or partition@first-last, such as 0@88,0@90-120 or trips-dlq-0@88");
-			}
-			this.offsets = named;
-			add("offsets", value, (letter) -> named.contains(letter.partition(), letter.offset()));
+		if (millis < 0) {
+			throw new InvalidParameterException(name, value, "a time since 1970");
 		}
-
-		/** Parsed after {@code from}. */
-		private void to(String value) {
-			Instant instant = instant("to", value);
-			Instant start = this.from;
-			if (start != null && !start.isBefore(instant)) {
-				throw new InvalidParameterException("to", value, "a time after 'from', " + start);
-			}
-			add("to", instant, (letter) -> letter.timestamp().isBefore(instant));
-		}
-
-		private static Instant instant(String name, String value) {
-			long millis;
-			try {
-				millis = TimeParser.toMillis(LenientHeaders.unquoted(value));
-			}
-			catch (TimeParser.NoTimeException ex) {
-				throw new InvalidParameterException(name, value,
-						ex.getMessage() + (value.contains(" ") ? "; in a URL, write + as %2B" : ""));
-			}
-			if (millis < 0) {
-				throw new InvalidParameterException(name, value, "a time since 1970");
-			}
-			return Instant.ofEpochMilli(millis);
-		}
-
+		return Instant.ofEpochMilli(millis);
 	}
 
 }

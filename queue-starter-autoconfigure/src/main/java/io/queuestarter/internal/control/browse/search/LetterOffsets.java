@@ -2,27 +2,23 @@ package io.queuestarter.internal.control.browse.search;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.base.cluster.LogSpan;
+
 /**
  * Offsets and offset ranges from a request, such as {@code 0@88,0@90-120}. The topic is
  * optional: {@code trips-dlq-0@88}. Immutable.
  */
-final class LetterOffsets {
+record LetterOffsets(List<Span> spans) {
 
 	private static final Pattern PART = Pattern
 		.compile("(?:([a-zA-Z0-9._-]{1,249})-)?([0-9]{1,9})@([0-9]{1,18})(?:-([0-9]{1,18}))?");
-
-	private final List<Span> spans;
-
-	private LetterOffsets(List<Span> spans) {
-		this.spans = spans;
-	}
 
 	/** Returns null if the text is malformed. */
 	static @Nullable LetterOffsets parse(String text) {
@@ -51,18 +47,17 @@ final class LetterOffsets {
 		return false;
 	}
 
-	/** Lowest requested offset of a partition, if any. */
-	OptionalLong lowest(TopicPartition partition) {
-		return this.spans.stream().filter((span) -> span.isOf(partition)).mapToLong(Span::first).min();
-	}
-
-	/** Highest requested offset of a partition, if any. */
-	OptionalLong highest(TopicPartition partition) {
-		return this.spans.stream().filter((span) -> span.isOf(partition)).mapToLong(Span::last).max();
+	/** From the lowest to the highest requested offset of a partition, if it has any. */
+	Optional<LogSpan> spanOf(TopicPartition partition) {
+		return this.spans.stream()
+			.filter((span) -> span.isOf(partition))
+			.map((span) -> new LogSpan(span.first, span.last + 1))
+			.reduce((one, other) -> new LogSpan(Math.min(one.start(), other.start()),
+					Math.max(one.end(), other.end())));
 	}
 
 	/** Offset range of a partition. Without a topic it applies to every topic. */
-	private record Span(@Nullable String topic, int partition, long first, long last) {
+	record Span(@Nullable String topic, int partition, long first, long last) {
 
 		boolean isOf(TopicPartition other) {
 			return this.partition == other.partition() && (this.topic == null || this.topic.equals(other.topic()));

@@ -5,11 +5,11 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.ToLongFunction;
-import java.util.stream.LongStream;
 
 import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.internal.base.clock.Deadline;
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.control.browse.resolved.LetterLog;
 import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
@@ -40,15 +40,12 @@ public record ScanPlan(Map<TopicPartition, LetterLog> logs, Map<TopicPartition, 
 		ScanPlan plan = new ScanPlan(logs, new HashMap<>(), new HashMap<>());
 		logs.forEach((partition, log) -> {
 			if (filter.admits(partition)) {
-				long end = Math.min(filter.highest(partition).orElse(log.span().end()) + 1, log.span().end());
-				long begin = LongStream
-					.of(search.resolvedToo() ? log.span().start() : log.firstUnresolved(),
-							filter.lowest(partition).orElse(0), cursor.applyAsLong(partition),
-							since.getOrDefault(partition, (from != null) ? end : 0))
-					.max()
-					.orElseThrow();
-				plan.positions.put(partition, Math.min(begin, end));
-				plan.ends.put(partition, end);
+				LogSpan span = filter.narrow(partition, log.span())
+					.from(search.resolvedToo() ? 0 : log.firstUnresolved())
+					.from(cursor.applyAsLong(partition))
+					.from(since.getOrDefault(partition, (from != null) ? Long.MAX_VALUE : 0));
+				plan.positions.put(partition, Math.min(span.start(), span.end()));
+				plan.ends.put(partition, span.end());
 			}
 		});
 		return plan;

@@ -2,11 +2,13 @@ package io.queuestarter.internal.control.jobs.lock;
 
 import java.time.Duration;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.cluster.KafkaCluster;
@@ -35,7 +37,12 @@ public final class JobGuard {
 
 	private final JobLock lock;
 
-	private final TopicIds ids;
+	/**
+	 * Ids of the topics that existed at first. Kafka's consumers and commits do not
+	 * notice that a topic was deleted and created again. Offsets resolved in the old
+	 * topic would hide dead letters in the new one.
+	 */
+	private final Map<String, Uuid> ids = new HashMap<>();
 
 	private final List<TopicPartition> partitions;
 
@@ -49,7 +56,13 @@ public final class JobGuard {
 		this.cluster = cluster;
 		this.lock = new JobLock(topics);
 		PlanEnds planned = job.request().ends();
-		this.ids = new TopicIds(cluster, topics, (planned != null) ? planned.topics() : Map.of());
+		Map<String, Uuid> known = (planned != null) ? planned.topics() : Map.of();
+		for (String topic : topics) {
+			Uuid id = known.containsKey(topic) ? known.get(topic) : idOf(topic);
+			if (id != null) {
+				this.ids.put(topic, id);
+			}
+		}
 		this.partitions = cluster.topics().partitions(topics);
 		if (this.partitions.isEmpty()) {
 			throw new JobFailedException("No dead-letter topic found for queue '" + job.queue() + "'", null);
@@ -111,11 +124,22 @@ public final class JobGuard {
 	 */
 	public void checkAll() {
 		check();
-		this.ids.check();
+		this.ids.forEach((topic, id) -> {
+			if (!id.equals(idOf(topic))) {
+				throw new JobFailedException(
+						"Topic '" + topic
+								+ "' was deleted or created again since the job or its plan was created; the job stops",
+						null);
+			}
+		});
+	}
+
+	private @Nullable Uuid idOf(String topic) {
+		return this.cluster.topics().state(topic).id();
 	}
 
 	private JobLock.@Nullable Owner owner() {
-		return JobLock.owner(this.cluster, this.group, this.job.id());
+		return JobLock.owner(this.cluster.groups(), this.group, this.job.id());
 	}
 
 	private static JobFailedException lost(JobLock.@Nullable Owner owner) {

@@ -151,11 +151,6 @@ public final class JobLock implements ConsumerRebalanceListener {
 	 * @param except id of a job to ignore, or {@code null}
 	 * @return the job, or {@code null} if there is none
 	 */
-	public static @Nullable Owner owner(KafkaCluster cluster, String group, @Nullable String except) {
-		return owner(cluster.groups(), group, except);
-	}
-
-	/** Like {@link #owner(KafkaCluster, String, String)}, with other request options. */
 	public static @Nullable Owner owner(GroupAdmin groups, String group, @Nullable String except) {
 		return groups.members(group)
 			.stream()

@@ -2,7 +2,7 @@ package io.queuestarter.internal.control.jobs.lock;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -11,9 +11,7 @@ import java.util.Set;
 import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor;
 import org.apache.kafka.common.Cluster;
 import org.apache.kafka.common.Configurable;
-import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.TopicPartition;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Assigns all partitions of a dead-letter topic to one job: the current owner, or else
@@ -65,18 +63,14 @@ public final class OldestJobAssignor implements ConsumerPartitionAssignor, Confi
 	@Override
 	public GroupAssignment assign(Cluster metadata, GroupSubscription groupSubscription) {
 		Map<String, Subscription> members = groupSubscription.groupSubscription();
-		Map<String, List<TopicPartition>> given = new HashMap<>();
-		members.keySet().forEach((member) -> given.put(member, new ArrayList<>()));
-		members.values().stream().flatMap((member) -> member.topics().stream()).distinct().forEach((topic) -> {
-			String owner = ownerOf(topic, members);
-			List<PartitionInfo> partitions = metadata.partitionsForTopic(topic);
-			for (PartitionInfo partition : partitions) {
-				given.computeIfAbsent(owner, (member) -> new ArrayList<>())
-					.add(new TopicPartition(topic, partition.partition()));
-			}
-		});
 		Map<String, Assignment> assignments = new HashMap<>();
-		given.forEach((member, partitions) -> assignments.put(member, new Assignment(partitions)));
+		members.forEach((id, member) -> assignments.put(id,
+				new Assignment(member.topics()
+					.stream()
+					.filter((topic) -> ownerOf(topic, members).equals(id))
+					.flatMap((topic) -> metadata.partitionsForTopic(topic).stream())
+					.map((partition) -> new TopicPartition(partition.topic(), partition.partition()))
+					.toList())));
 		return new GroupAssignment(assignments);
 	}
 
@@ -85,24 +79,18 @@ public final class OldestJobAssignor implements ConsumerPartitionAssignor, Confi
 	 * time, then by member id.
 	 */
 	private static String ownerOf(String topic, Map<String, Subscription> members) {
-		String owner = null;
-		String lowestRank = "";
-		for (Map.Entry<String, Subscription> entry : members.entrySet()) {
-			Subscription member = entry.getValue();
-			if (member.topics().contains(topic)) {
-				boolean owns = member.ownedPartitions().stream().anyMatch((owned) -> owned.topic().equals(topic));
-				String rank = (owns ? "0 " : "1 ") + text(member.userData()) + " " + entry.getKey();
-				if (owner == null || rank.compareTo(lowestRank) < 0) {
-					owner = entry.getKey();
-					lowestRank = rank;
-				}
-			}
-		}
-		return String.valueOf(owner);
+		return members.entrySet()
+			.stream()
+			.filter((member) -> member.getValue().topics().contains(topic))
+			.min(Comparator.comparing((member) -> rankOf(member.getValue(), topic) + " " + member.getKey()))
+			.orElseThrow()
+			.getKey();
 	}
 
-	private static String text(@Nullable ByteBuffer data) {
-		return (data != null) ? StandardCharsets.UTF_8.decode(data.duplicate()).toString() : "";
+	private static String rankOf(Subscription member, String topic) {
+		boolean owns = member.ownedPartitions().stream().anyMatch((owned) -> owned.topic().equals(topic));
+		ByteBuffer job = member.userData();
+		return (owns ? "0 " : "1 ") + ((job != null) ? StandardCharsets.UTF_8.decode(job.duplicate()) : "");
 	}
 
 }

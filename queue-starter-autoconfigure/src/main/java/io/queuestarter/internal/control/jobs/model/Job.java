@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -73,7 +74,7 @@ public final class Job {
 
 	private int inFlight;
 
-	private final Map<SkipReason, Long> skipped = new EnumMap<>(SkipReason.class);
+	private final Map<String, Long> skipped = new HashMap<>();
 
 	private final List<JobView.Skipped> listed = new ArrayList<>();
 
@@ -148,11 +149,11 @@ public final class Job {
 	}
 
 	/** Notes that the job has begun to read, and between which offsets. */
-	public synchronized void running(Instant now, Map<TopicPartition, Long> starts, Map<TopicPartition, Long> ends) {
+	public synchronized void running(Map<TopicPartition, Long> starts, Map<TopicPartition, Long> ends) {
 		if (this.status == JobStatus.PENDING) {
 			this.status = JobStatus.RUNNING;
 		}
-		this.started = now;
+		this.started = this.time.now();
 		noteProgress();
 		this.ends = OrderedCopy.of(ends);
 		this.positions = OrderedCopy.of(starts);
@@ -188,19 +189,19 @@ public final class Job {
 	public synchronized void moved(boolean hasFailedAgain) {
 		this.moved++;
 		this.failedAgain += hasFailedAgain ? 1 : 0;
-		count(hasFailedAgain ? JobTotals.Result.FAILED_AGAIN : JobTotals.Result.MOVED, 1);
+		count(hasFailedAgain ? JobTotals.Result.FAILED_AGAIN : JobTotals.Result.MOVED);
 	}
 
 	public synchronized void failed(DeadLetter letter, String reason, String error) {
 		this.failed++;
-		count(JobTotals.Result.FAILED, 1);
+		count(JobTotals.Result.FAILED);
 		this.lastError = letter.partition() + "@" + letter.offset() + ": " + error;
 		list(letter, reason);
 	}
 
 	public synchronized void skipped(DeadLetter letter, SkipReason reason) {
-		this.skipped.merge(reason, 1L, Long::sum);
-		count(JobTotals.Result.SKIPPED, 1);
+		this.skipped.merge(reason.tag(), 1L, Long::sum);
+		count(JobTotals.Result.SKIPPED);
 		list(letter, reason.tag());
 	}
 
@@ -210,8 +211,8 @@ public final class Job {
 		}
 	}
 
-	private void count(JobTotals.Result result, long letters) {
-		Objects.requireNonNull(this.totals.get(result)).add(letters);
+	private void count(JobTotals.Result result) {
+		Objects.requireNonNull(this.totals.get(result)).increment();
 		noteProgress();
 	}
 
@@ -230,9 +231,9 @@ public final class Job {
 		return this.moved > 0 || this.failed > 0 || !this.skipped.isEmpty();
 	}
 
-	public synchronized void end(JobStatus end, Instant now, @Nullable String error) {
+	public synchronized void end(JobStatus end, @Nullable String error) {
 		this.status = end;
-		this.ended = now;
+		this.ended = this.time.now();
 		this.waitsFor = null;
 		this.inFlight = 0;
 		if (error != null) {
@@ -242,15 +243,13 @@ public final class Job {
 
 	public synchronized JobView view() {
 		Instant now = this.time.now();
-		Map<String, Long> reasons = new TreeMap<>();
-		this.skipped.forEach((reason, count) -> reasons.put(reason.tag(), count));
 		boolean merges = this.request.action() != JobAction.PURGE;
 		return new JobView(this.id, this.queue, this.request.action(), this.status, this.request.by(),
 				this.request.reason(), this.shownFilter, merges ? this.request.target().toString() : null,
 				(this.request.edit() != null) ? this.request.edit().parts() : null, this.request.rate(),
 				(this.request.max() < Long.MAX_VALUE) ? this.request.max() : null, this.instance, this.created,
 				this.started, this.ended, text(this.ends), text(this.positions), this.toScan, this.scanned, this.moved,
-				this.notDeleted, this.failedAgain, this.request.filter().withUncompared(reasons),
+				this.notDeleted, this.failedAgain, this.request.filter().withUncompared(this.skipped),
 				List.copyOf(this.listed), this.failed, this.inFlight, rate(now), eta(now), this.waitsFor,
 				this.lastError);
 	}

@@ -7,6 +7,7 @@ import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.control.browse.search.LetterFilter;
 
 /**
@@ -55,8 +56,8 @@ public record JobRequest(JobAction action, LetterFilter filter, JobTarget target
 		begins.forEach((partition, begin) -> {
 			long end = currentEnds.getOrDefault(partition, begin);
 			long planned = (this.ends != null) ? this.ends.offsets().getOrDefault(partition, begin) : end;
-			long last = this.filter.highest(partition).orElse(end - 1);
-			bounds.put(partition, Math.max(begin, Math.min(Math.min(end, planned), last + 1)));
+			LogSpan span = this.filter.narrow(partition, new LogSpan(begin, Math.min(end, planned)));
+			bounds.put(partition, Math.max(begin, span.end()));
 		});
 		return bounds;
 	}

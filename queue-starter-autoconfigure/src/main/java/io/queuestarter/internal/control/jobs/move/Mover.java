@@ -17,7 +17,9 @@ public interface Mover extends AutoCloseable {
 	 * What currently blocks all moves, such as a paused queue, or null. Meanwhile the job
 	 * starts no move, and shows this text to operators.
 	 */
-	@Nullable String obstacle();
+	default @Nullable String obstacle() {
+		return null;
+	}
 
 	/**
 	 * What the oldest dead letter in flight waits for, if no result has come for a while;

@@ -7,7 +7,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -106,7 +105,7 @@ public final class Redelivery implements AutoCloseable {
 		if (!this.queue.pausesAndLimits().areKnown()) {
 			return "commands of operators are not read yet";
 		}
-		if (paused && !mayStore && ranges().anyMatch((range) -> range.outstanding() > 0)) {
+		if (paused && !mayStore && this.ranges.stream().anyMatch((range) -> range.outstanding() > 0)) {
 			// In an outage pause, one dead letter at a time is tried. If it succeeds,
 			// the pause ends.
 			return "queue is PAUSED because record after record failed";
@@ -127,7 +126,7 @@ public final class Redelivery implements AutoCloseable {
 				}
 			}
 		}
-		return !this.bytes.isSpent() && ranges().allMatch(Redelivery::hasCapacity);
+		return !this.bytes.isSpent() && this.ranges.stream().allMatch(Redelivery::hasCapacity);
 	}
 
 	/**
@@ -144,14 +143,6 @@ public final class Redelivery implements AutoCloseable {
 		return ledger.tracked() < WINDOW / 2;
 	}
 
-	private Stream<PartitionRange> ranges() {
-		return this.ranges.stream();
-	}
-
-	private RecordContext contextOf(ConsumerRecord<byte[], byte[]> letter) {
-		return this.queue.settings().lanes().rules().of(letter.headers());
-	}
-
 	/**
 	 * Delivers a dead letter to the handler. It is processed, dead-lettered again, moved
 	 * to the owner of its source partition, or cancelled if the queue stops.
@@ -162,7 +153,7 @@ public final class Redelivery implements AutoCloseable {
 	Delivery deliver(ConsumerRecord<byte[], byte[]> letter, String source) {
 		PartitionRange range = rangeFor(letter, source);
 		range.ledger().advance();
-		RecordContext context = contextOf(letter);
+		RecordContext context = this.queue.settings().lanes().rules().of(letter.headers());
 		if (!context.isServed()) {
 			throw new IllegalArgumentException("Lane of " + letter + " is not served");
 		}
@@ -178,7 +169,7 @@ public final class Redelivery implements AutoCloseable {
 	 */
 	private PartitionRange rangeFor(ConsumerRecord<byte[], byte[]> letter, String source) {
 		TopicPartition partition = new TopicPartition(letter.topic(), letter.partition());
-		PartitionRange range = ranges()
+		PartitionRange range = this.ranges.stream()
 			.filter((known) -> known.partition().equals(partition) && known.role().source().equals(source)
 					&& known.ledger().next() <= letter.offset())
 			.max(Comparator.comparingLong((known) -> known.ledger().next()))
@@ -227,19 +218,18 @@ public final class Redelivery implements AutoCloseable {
 	 * Cancels all dead letters that are not being processed, and starts no others.
 	 */
 	void releaseIdle() {
-		this.tasks.values().forEach((lanes) -> lanes.forEach(TaskQueue::close));
-		forEachOutstanding(Delivery::releaseIfIdle);
+		release(Delivery::releaseIfIdle);
 	}
 
 	/** Cancels all dead letters, including those being processed. */
 	@Override
 	public void close() {
-		this.tasks.values().forEach((lanes) -> lanes.forEach(TaskQueue::close));
-		forEachOutstanding(Delivery::release);
+		release(Delivery::release);
 	}
 
-	private void forEachOutstanding(Consumer<Delivery> action) {
-		ranges().forEach((range) -> range.ledger().forEachOutstanding(action));
+	private void release(Consumer<Delivery> action) {
+		this.tasks.values().forEach((lanes) -> lanes.forEach(TaskQueue::close));
+		this.ranges.forEach((range) -> range.ledger().forEachOutstanding(action));
 	}
 
 }

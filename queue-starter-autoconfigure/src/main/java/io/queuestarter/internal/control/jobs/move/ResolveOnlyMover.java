@@ -3,8 +3,6 @@ package io.queuestarter.internal.control.jobs.move;
 import java.util.ArrayDeque;
 import java.util.function.BiConsumer;
 
-import org.jspecify.annotations.Nullable;
-
 import io.queuestarter.internal.control.browse.scan.DeadLetter;
 
 /**
@@ -14,11 +12,6 @@ import io.queuestarter.internal.control.browse.scan.DeadLetter;
 public final class ResolveOnlyMover implements Mover {
 
 	private final ArrayDeque<DeadLetter> marked = new ArrayDeque<>();
-
-	@Override
-	public @Nullable String obstacle() {
-		return null;
-	}
 
 	@Override
 	public boolean hasCapacity() {

@@ -86,11 +86,6 @@ public final class TopicMover implements Mover {
 	}
 
 	@Override
-	public @Nullable String obstacle() {
-		return null;
-	}
-
-	@Override
 	public boolean hasCapacity() {
 		// Repeated records need their own batch, or they might be refused again.
 		return this.repeats == 0 && this.failures.get() == 0 && this.window.maySend();

@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 
@@ -60,16 +59,13 @@ public final class Planner {
 		// The count starts over if letters were resolved, or a topic was created again,
 		// since the earlier request.
 		if (count == null || !this.browser.advance(source, count.pass())) {
-			count = new PlanCount(queue, request, new LetterSelector(queue, request, this.rules, source),
+			count = new PlanCount(queue, request, new LetterSelector(queue, request, this.rules),
 					awaitsListener(queue, request));
 			this.browser.advance(source, count.pass());
 		}
 		check(queue, count);
-		Map<String, String> obstacles = new TreeMap<>();
-		if (request.isPurgeOfAll()) {
-			new PrefixPurge(source.cluster().topics()).obstacles(count.pass().positions().keySet())
-				.forEach((partition, obstacle) -> obstacles.put(partition.toString(), obstacle));
-		}
+		Map<String, String> obstacles = request.isPurgeOfAll()
+				? new PrefixPurge(source.cluster().topics()).obstacles(count.pass().positions().keySet()) : Map.of();
 		Plan plan = count.plan(obstacles);
 		if (!plan.complete()) {
 			this.unfinished.put(key, new Unfinished(count, queue.time().now().plus(PARTIAL_COUNT_LIFETIME)));

@@ -238,11 +238,6 @@ public final class ResolvedLog implements AutoCloseable {
 		}
 	}
 
-	/** Throws if this job must no longer commit. */
-	public void check() {
-		this.check.run();
-	}
-
 	/**
 	 * Commits all changes and waits for the response. Call it last, because it discards
 	 * the records it polls.
@@ -288,7 +283,7 @@ public final class ResolvedLog implements AutoCloseable {
 		this.partitions.forEach((partition, resolved) -> {
 			OffsetAndMetadata change = resolved.changes(this.codec, this.maxMetadataLength, (offsets) -> {
 				// In a topic that was created again, the note would hide other letters.
-				check();
+				this.check.run();
 				return this.notes.write(partition, offsets);
 			});
 			if (change != null) {

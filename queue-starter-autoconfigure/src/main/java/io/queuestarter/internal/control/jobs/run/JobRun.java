@@ -18,6 +18,7 @@ import org.springframework.core.NestedExceptionUtils;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.browse.resolved.ListenerProgress;
 import io.queuestarter.internal.control.browse.resolved.Resolved;
@@ -103,11 +104,11 @@ public final class JobRun implements Runnable {
 		try {
 			JobLock.withAcceptedSession(this.queue, this::work);
 			boolean isCancelled = this.job.isCancelled();
-			this.job.end(isCancelled ? JobStatus.CANCELLED : JobStatus.COMPLETED, this.job.time().now(), null);
+			this.job.end(isCancelled ? JobStatus.CANCELLED : JobStatus.COMPLETED, null);
 			LOGGER.info("{} {}: {}", this.job, isCancelled ? "was cancelled" : "completed", this.job.summary());
 		}
 		catch (Throwable ex) {
-			this.job.end(JobStatus.FAILED, this.job.time().now(), describe(ex));
+			this.job.end(JobStatus.FAILED, describe(ex));
 			LOGGER.error("{} failed: {}", this.job, this.job.summary(), ex);
 		}
 	}
@@ -142,7 +143,7 @@ public final class JobRun implements Runnable {
 				}
 				Map<TopicPartition, Long> deletable = move(guard, consumer, begins, resolved);
 				if (purge != null && !this.job.isCancelled()) {
-					resolved.check();
+					guard.checkAll();
 					purge.run(begins, deletable);
 				}
 			}
@@ -203,10 +204,10 @@ public final class JobRun implements Runnable {
 				this.job.request().isPurgeOfAll() ? begins : starts(consumer, ends, resolved), ends,
 				this.job.request().action() != JobAction.PURGE || this.job.request().max() < Long.MAX_VALUE,
 				this.queue.lanes().heapShare().job());
-		LetterSelector selector = new LetterSelector(this.queue, this.job.request(), this.rules, this.source);
+		LetterSelector selector = new LetterSelector(this.queue, this.job.request(), this.rules);
 		ListenerWait listener = new ListenerWait(this.job, new ListenerProgress(this.queue), ends,
 				this.queue.configuredSession());
-		this.job.running(this.job.time().now(), feed.positions(), ends);
+		this.job.running(feed.positions(), ends);
 		Redelivery redelivery = new Redelivery(this.queue, this.job.request().options().beforeWaiting());
 		// The scanner connects when it is first used.
 		try (LetterScanner scanner = LetterScanner.open(this.source.access(), this.job.time()::nanoTime)) {
@@ -216,9 +217,10 @@ public final class JobRun implements Runnable {
 							&& this.job.request().filter().mayMatch(letter) && selector.skipReason(letter) == null)
 					: null;
 			try (Mover mover = mover(redelivery, order)) {
-				run(new LetterLoop(this.job, batch(order != null), guard::check, feed, resolved, mover, selector,
-						listener, JobJournal.of(this.job, this.queue.journal()),
-						new FirstLetters(this.job, this.queue, this.results, redelivery::stores), order));
+				new LetterLoop(this.job, batch(order != null), guard::check, feed, resolved, mover, selector, listener,
+						JobJournal.of(this.job, this.queue.journal()),
+						new FirstLetters(this.job, this.queue, this.results, redelivery::stores), order)
+					.run();
 			}
 		}
 		if (this.job.request().options().beforeWaiting()) {
@@ -230,36 +232,14 @@ public final class JobRun implements Runnable {
 		return selector.deletable(feed.positions());
 	}
 
-	private static void run(LetterLoop loop) {
-		try {
-			loop.run();
-		}
-		catch (RuntimeException ex) {
-			finish(loop, ex);
-			throw ex;
-		}
-		loop.finish();
-	}
-
-	/** Tries to commit the resolved offsets of a failed job. */
-	private static void finish(LetterLoop loop, RuntimeException cause) {
-		try {
-			loop.finish();
-		}
-		catch (RuntimeException ex) {
-			cause.addSuppressed(ex);
-		}
-	}
-
 	/** Start offsets, limited to what the filter can match. */
 	private Map<TopicPartition, Long> starts(Consumer<?, ?> consumer, Map<TopicPartition, Long> ends,
 			ResolvedLog resolved) {
 		LetterFilter filter = this.job.request().filter();
 		Map<TopicPartition, Long> starts = new HashMap<>();
 		ends.forEach((partition, end) -> {
-			long watermark = resolved.of(partition).watermark();
-			starts.put(partition,
-					filter.admits(partition) ? Math.max(watermark, filter.lowest(partition).orElse(watermark)) : end);
+			LogSpan unresolved = new LogSpan(resolved.of(partition).watermark(), end);
+			starts.put(partition, filter.admits(partition) ? filter.narrow(partition, unresolved).start() : end);
 		});
 		Instant from = filter.from();
 		if (from != null) {

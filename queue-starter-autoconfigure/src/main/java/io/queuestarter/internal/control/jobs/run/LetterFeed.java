@@ -19,6 +19,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.engine.delivery.range.RangeMemory;
 
 /**
@@ -73,12 +74,6 @@ final class LetterFeed {
 
 	/** Partitions with nothing left to poll. */
 	private final Set<TopicPartition> exhausted = new HashSet<>();
-
-	/**
-	 * Partitions that were polled up to their end offset. Unlike {@link #exhausted}, this
-	 * excludes those that had nothing to read.
-	 */
-	private final Set<TopicPartition> readToEnd = new HashSet<>();
 
 	LetterFeed(Consumer<byte[], byte[]> consumer, Map<TopicPartition, Long> starts, Map<TopicPartition, Long> ends,
 			boolean isOrdered, long heapBytes) {
@@ -138,7 +133,6 @@ final class LetterFeed {
 			if (stillAssigned.contains(partition)
 					&& this.consumer.position(partition) >= this.ends.getOrDefault(partition, 0L)) {
 				this.exhausted.add(partition);
-				this.readToEnd.add(partition);
 				this.awaited.remove(partition);
 			}
 		}
@@ -189,20 +183,14 @@ final class LetterFeed {
 	}
 
 	/**
-	 * For each completely read partition, reports the offsets between its last record and
-	 * its end offset, such as transaction markers. The job marks them as resolved, so
-	 * that its watermark can reach the end.
-	 * @param sink receives the partition and the first and last of these offsets
+	 * For each completely read partition, the offsets between its last record and its end
+	 * offset, such as transaction markers. The job marks them as resolved, so that its
+	 * watermark can reach the end.
 	 */
-	void forEachTail(TailSink sink) {
-		for (TopicPartition partition : this.readToEnd) {
-			ArrayDeque<ConsumerRecord<byte[], byte[]>> waiting = this.polled.get(partition);
-			Long position = this.positions.get(partition);
-			long end = this.ends.getOrDefault(partition, 0L);
-			if (position != null && position < end && (waiting == null || waiting.isEmpty())) {
-				sink.accept(partition, position, end - 1);
-			}
-		}
+	Map<TopicPartition, LogSpan> tails() {
+		Map<TopicPartition, LogSpan> tails = LogSpan.between(this.positions, positions());
+		tails.values().removeIf((tail) -> tail.size() == 0);
+		return tails;
 	}
 
 	/** Next offset by partition, or its end offset. */
@@ -215,13 +203,6 @@ final class LetterFeed {
 			}
 		}
 		return reached;
-	}
-
-	/** Receives ranges of offsets without records. */
-	interface TailSink {
-
-		void accept(TopicPartition partition, long first, long last);
-
 	}
 
 }

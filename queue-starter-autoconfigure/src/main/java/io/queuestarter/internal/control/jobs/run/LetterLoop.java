@@ -131,7 +131,24 @@ final class LetterLoop {
 					.build());
 	}
 
+	/** Runs the job. Even if it fails, it tries to commit the resolved offsets. */
 	void run() {
+		try {
+			moveAll();
+		}
+		catch (RuntimeException ex) {
+			try {
+				finish();
+			}
+			catch (RuntimeException later) {
+				ex.addSuppressed(later);
+			}
+			throw ex;
+		}
+		finish();
+	}
+
+	private void moveAll() {
 		while (!this.job.isCancelled() && !(isDone() && this.mover.inFlight() == 0)) {
 			this.lockCheck.run();
 			collect();
@@ -325,7 +342,7 @@ final class LetterLoop {
 	 * Waits for dead letters in flight and cancels those that take too long. Then commits
 	 * the resolved offsets, last, so that the commit includes every result.
 	 */
-	void finish() {
+	private void finish() {
 		this.finishing = true;
 		this.mover.stop();
 		long deadlineNanos = this.time.nanoTime() + DRAIN_TIMEOUT.toNanos();
@@ -337,7 +354,7 @@ final class LetterLoop {
 		this.mover.close();
 		collect();
 		this.job.progress(this.feed.positions(), this.mover.inFlight(), null);
-		this.feed.forEachTail((partition, first, last) -> this.resolved.of(partition).add(first, last));
+		this.feed.tails().forEach((partition, tail) -> this.resolved.of(partition).add(tail.start(), tail.end() - 1));
 		this.resolved.save();
 	}
 

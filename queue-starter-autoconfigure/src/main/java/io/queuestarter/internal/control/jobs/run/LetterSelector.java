@@ -54,12 +54,12 @@ public final class LetterSelector {
 
 	private final Map<String, Boolean> existsByTopic = new HashMap<>();
 
-	public LetterSelector(Queue queue, JobRequest request, MergeRules rules, LetterSource source) {
+	public LetterSelector(Queue queue, JobRequest request, MergeRules rules) {
 		this.queue = queue;
 		this.request = request;
 		this.rules = rules;
 		this.deletes = request.isPurgeOfAll();
-		this.source = source;
+		this.source = LetterSource.of(queue);
 		this.sharedTopics = QueueControl.of(queue).sharedDeadLetterTopics();
 	}
 

@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -51,32 +50,26 @@ public final class PrefixPurge {
 				deletions.put(partition, RecordsToDelete.beforeOffset(end));
 			}
 		});
-		refuse("Marked as resolved, but not deleted: ", delete(deletions));
+		Map<String, String> failures = new TreeMap<>();
+		this.admin.delete(deletions)
+			.forEach((partition, error) -> failures.put(partition.toString(),
+					error.getCause() + (error.isDenied() ? "" : "; records may or may not be deleted")));
+		refuse("Marked as resolved, but not deleted: ", failures);
 	}
 
-	private static void refuse(String result, Map<TopicPartition, String> obstacles) {
+	private static void refuse(String result, Map<String, String> obstacles) {
 		if (!obstacles.isEmpty()) {
-			throw new JobFailedException(result + new TreeMap<>(obstacles.entrySet()
-				.stream()
-				.collect(Collectors.toMap((entry) -> entry.getKey().toString(), Map.Entry::getValue))), null);
+			throw new JobFailedException(result + obstacles, null);
 		}
 	}
 
-	private Map<TopicPartition, String> delete(Map<TopicPartition, RecordsToDelete> deletions) {
-		Map<TopicPartition, String> failures = new HashMap<>();
-		this.admin.delete(deletions)
-			.forEach((partition, error) -> failures.put(partition,
-					error.getCause() + (error.isDenied() ? "" : "; records may or may not be deleted")));
-		return failures;
-	}
-
 	/** Why records cannot be deleted, by partition; empty if all can. */
-	public Map<TopicPartition, String> obstacles(Collection<TopicPartition> partitions) {
+	public Map<String, String> obstacles(Collection<TopicPartition> partitions) {
 		Map<String, Optional<String>> topics = new HashMap<>();
-		Map<TopicPartition, String> obstacles = new HashMap<>();
+		Map<String, String> obstacles = new TreeMap<>();
 		for (TopicPartition partition : partitions) {
 			topics.computeIfAbsent(partition.topic(), (topic) -> Optional.ofNullable(obstacle(topic)))
-				.ifPresent((obstacle) -> obstacles.put(partition, obstacle));
+				.ifPresent((obstacle) -> obstacles.put(partition.toString(), obstacle));
 		}
 		return obstacles;
 	}

@@ -13,6 +13,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.kafka.listener.ListenerExecutionFailedException;
 import org.springframework.kafka.support.KafkaHeaders;
 
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.base.context.ContextRules;
 import io.queuestarter.internal.base.context.HeaderValueMapper;
 import io.queuestarter.internal.control.browse.Letters;
@@ -123,8 +124,8 @@ class LetterFilterTests {
 		assertThat(filter.matches(Letters.at("trips-dlq", 0, 121).make())).isFalse();
 		assertThat(filter.matches(Letters.at("trips-dlq", 1, 5).make())).isTrue();
 		assertThat(filter.matches(Letters.at("cars-dlq", 1, 5).make())).isFalse();
-		assertThat(filter.lowest(new TopicPartition("trips-dlq", 0))).hasValue(88);
-		assertThat(filter.highest(new TopicPartition("trips-dlq", 0))).hasValue(120);
+		assertThat(filter.narrow(new TopicPartition("trips-dlq", 0), new LogSpan(0, 1000)))
+			.isEqualTo(new LogSpan(88, 121));
 		assertThat(filter.admits(new TopicPartition("trips-dlq", 2))).isFalse();
 		assertThat(filter.admits(new TopicPartition("cars-dlq", 2))).isTrue();
 	}
