@@ -20,6 +20,7 @@ import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.ledger.AckedSetText;
+import io.queuestarter.internal.engine.ledger.CopyMark;
 import io.queuestarter.internal.engine.ledger.CrashMark;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 import io.queuestarter.internal.engine.ledger.PartitionStamp;
@@ -316,7 +317,7 @@ class DeadlyRecordTests {
 		world.kafka.commits.put(trips.get(0).source(),
 				new OffsetAndMetadata(0,
 						new AckedSetCodec()
-							.encode(0, settled, PartitionStamp.NONE, new CrashMark(CrashMark.Step.ALONE, crashes, 5))
+							.encode(0, settled, PartitionStamp.NONE, new CrashMark(CrashMark.Step.ALONE, crashes, 5), CopyMark.NONE)
 							.text()));
 
 		world.join();

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 import io.queuestarter.internal.engine.delivery.Digests;
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
+import io.queuestarter.internal.engine.ledger.CopyMark;
 import io.queuestarter.internal.engine.ledger.CrashMark;
 import io.queuestarter.internal.engine.ledger.DeferredKey;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
@@ -186,7 +187,7 @@ class DeferredKeysUpgradeTests {
 		return new AckedSetCodec()
 			.encode(10,
 					new AckedSet(settled.build(), 11, List.of(), List.of(new DeferredKey(Digests.ofKey(key), 10, 5))),
-					PartitionStamp.NONE, CrashMark.NONE)
+					PartitionStamp.NONE, CrashMark.NONE, CopyMark.NONE)
 			.text();
 	}
 

@@ -19,6 +19,7 @@ import io.queuestarter.internal.control.browse.resolved.Resolved;
 import io.queuestarter.internal.control.browse.resolved.ResolvedCommit;
 import io.queuestarter.internal.control.browse.resolved.ResolvedNotes;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
+import io.queuestarter.internal.engine.ledger.CopyMark;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 import io.queuestarter.internal.engine.ledger.PartitionStamp;
 import io.queuestarter.internal.view.report.transport.ReportSamples;
@@ -58,7 +59,7 @@ class ReleaseRecorder {
 		Files.write(this.release.file("report-constants.txt"), ReportSamples.constantNames());
 		Files.write(this.release.file("commit-texts.txt"),
 				ReleasedFormatsTests.COMMITS.stream()
-					.map((text) -> new AckedSetCodec().encode(10, text.set(), text.stamp(), text.mark()).text())
+					.map((text) -> new AckedSetCodec().encode(10, text.set(), text.stamp(), text.mark(), CopyMark.NONE).text())
 					.toList());
 		Files.write(this.release.file("handover.txt"), ReleasedFormatsTests.handover());
 		Files.write(this.release.file("unfinished.txt"), finish());

@@ -17,6 +17,7 @@ import io.queuestarter.internal.engine.delivery.range.HandoverNotice;
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.ledger.AckedSetText;
+import io.queuestarter.internal.engine.ledger.CopyMark;
 import io.queuestarter.internal.engine.ledger.CrashMark;
 import io.queuestarter.internal.engine.ledger.DeferredKey;
 import io.queuestarter.internal.engine.ledger.HandoverMark;
@@ -114,7 +115,7 @@ class ReleasedFormatsTests {
 		HandoverMark mark = new HandoverMark(Integer.MAX_VALUE, 15);
 
 		AckedSetText read = AckedSetText
-			.read(10, new AckedSetCodec().encode(10, withGap(), PartitionStamp.NONE, mark).text())
+			.read(10, new AckedSetCodec().encode(10, withGap(), PartitionStamp.NONE, mark, CopyMark.NONE).text())
 			.orElseThrow();
 
 		assertThat(read.set()).isEqualTo(withGap());
@@ -131,7 +132,7 @@ class ReleasedFormatsTests {
 
 	/** The commit of a handover, followed by its notice. */
 	static List<String> handover() {
-		String commit = new AckedSetCodec().encode(10, withGap(), PartitionStamp.NONE, new HandoverMark(4711, 15))
+		String commit = new AckedSetCodec().encode(10, withGap(), PartitionStamp.NONE, new HandoverMark(4711, 15), CopyMark.NONE)
 			.text();
 		LongFunction<List<String>> name = (offset) -> List
 			.of(HandoverNotice.nameOf("topic-id", new ConsumerRecord<>("trips", 3, offset, "", "")));

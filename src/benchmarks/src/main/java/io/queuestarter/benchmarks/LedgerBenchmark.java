@@ -15,8 +15,11 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
+import io.queuestarter.internal.engine.ledger.CopyMark;
+import io.queuestarter.internal.engine.ledger.CrashMark;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 import io.queuestarter.internal.engine.ledger.PartitionLedger;
+import io.queuestarter.internal.engine.ledger.PartitionStamp;
 
 /**
  * What the ledger adds to each record: append, settle and advance over a full window, in
@@ -80,7 +83,7 @@ public class LedgerBenchmark {
 	 */
 	@Benchmark
 	public String encodeEverySecond() {
-		return this.codec.encode(this.half, WINDOW).text();
+		return this.codec.encode(this.half, WINDOW, PartitionStamp.NONE, CrashMark.NONE, CopyMark.NONE).text();
 	}
 
 }

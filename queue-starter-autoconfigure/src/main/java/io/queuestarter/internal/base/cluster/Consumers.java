@@ -1,13 +1,16 @@
 package io.queuestarter.internal.base.cluster;
 
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
 import java.time.Duration;
 
 import org.apache.kafka.clients.consumer.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 
 /**
- * Closes consumers of the application's consumer factory, with every supported version of
- * Kafka's client and Spring Kafka.
+ * Calls and closes consumers of the application's consumer factory, with every supported
+ * version of Kafka's client and Spring Kafka.
  */
 public final class Consumers {
 
@@ -20,6 +23,17 @@ public final class Consumers {
 		.isPresent("org.apache.kafka.clients.consumer.CloseOptions", Consumer.class.getClassLoader());
 
 	private Consumers() {
+	}
+
+	/** Passes the call of a proxy on to a consumer, and throws what that throws. */
+	public static @Nullable Object pass(Consumer<?, ?> consumer, Method method, @Nullable Object @Nullable [] args)
+			throws Throwable {
+		try {
+			return method.invoke(consumer, args);
+		}
+		catch (InvocationTargetException ex) {
+			throw ex.getTargetException();
+		}
 	}
 
 	/**

@@ -1,7 +1,6 @@
 package io.queuestarter.internal.engine.consumer;
 
 import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -22,6 +21,8 @@ import org.apache.kafka.common.errors.WakeupException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+
+import io.queuestarter.internal.base.cluster.Consumers;
 
 /**
  * Proxy between Spring Kafka's container and the Kafka consumer. The container has no
@@ -238,12 +239,7 @@ public final class ConsumerProxyHandler implements InvocationHandler {
 	}
 
 	private @Nullable Object invokeOnMember(Method method, @Nullable Object @Nullable [] args) throws Throwable {
-		try {
-			return method.invoke(parts().member(), adaptArguments(method.getName().equals("subscribe"), args));
-		}
-		catch (InvocationTargetException ex) {
-			throw ex.getTargetException();
-		}
+		return Consumers.pass(parts().member(), method, adaptArguments(method.getName().equals("subscribe"), args));
 	}
 
 	/**

@@ -13,7 +13,6 @@ import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.consumer.client.CombinedConsumer;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
 import io.queuestarter.internal.engine.consumer.client.DeniedTopics;
-import io.queuestarter.internal.engine.consumer.client.FetchPauses;
 import io.queuestarter.internal.engine.consumer.client.Positions;
 import io.queuestarter.internal.engine.consumer.commit.Committer;
 import io.queuestarter.internal.engine.consumer.commit.LastCommit;
@@ -80,7 +79,7 @@ public final class ConsumerWiring {
 		SideCatchUp sideCatchUp = new SideCatchUp(queue, consumer, intake, time.nanoTime());
 		PartitionStarter starter = new PartitionStarter(queue, consumer, time, intake, recreatedTopics, crashSearch,
 				sideCatchUp, reset);
-		PausedPartitions pauses = new PausedPartitions(queue, new FetchPauses(queue.id(), consumer), intake, starter,
+		PausedPartitions pauses = new PausedPartitions(queue, consumer, intake, starter,
 				sidePartitions);
 		Membership membership = new Membership(queue, member, consumer, pauses, time);
 		Admitter admitter = new Admitter(queue, intake, membership, starter, crashSearch,

@@ -203,20 +203,10 @@ public final class AckedSetCodec {
 		return (2.0 * count + longLengths + MAX_VARINT_BYTES) / availableBytes(0);
 	}
 
-	/** Encodes the settled offsets of a ledger above its watermark. */
-	public Encoded encode(PartitionLedger<?> ledger, long startedEnd) {
-		return encode(ledger, startedEnd, PartitionStamp.NONE, CrashMark.NONE);
-	}
-
 	/**
-	 * Encodes the settled offsets of a ledger together with an owner's mark. The stamp is
+	 * Encodes the settled offsets of a ledger together with both marks. The stamp is
 	 * included only if the text names an offset, either as settled or in the mark.
 	 */
-	public Encoded encode(PartitionLedger<?> ledger, long startedEnd, PartitionStamp stamp, OwnerMark mark) {
-		return encode(ledger, startedEnd, stamp, mark, CopyMark.NONE);
-	}
-
-	/** Encodes the settled offsets of a ledger together with both marks. */
 	public Encoded encode(PartitionLedger<?> ledger, long startedEnd, PartitionStamp stamp, OwnerMark mark,
 			CopyMark copies) {
 		this.ranges.clear();
@@ -242,14 +232,9 @@ public final class AckedSetCodec {
 	}
 
 	/**
-	 * Encodes the progress above a watermark together with an owner's mark. The stamp is
+	 * Encodes the progress above a watermark together with both marks. The stamp is
 	 * included only if the text names an offset, either as settled or in the mark.
 	 */
-	public Encoded encode(long watermark, AckedSet set, PartitionStamp stamp, OwnerMark mark) {
-		return encode(watermark, set, stamp, mark, CopyMark.NONE);
-	}
-
-	/** Encodes the progress above a watermark together with both marks. */
 	public Encoded encode(long watermark, AckedSet set, PartitionStamp stamp, OwnerMark mark, CopyMark copies) {
 		if (!set.deferred().isEmpty()) {
 			return encodeWithKeys(watermark, set, stamp, mark, copies);

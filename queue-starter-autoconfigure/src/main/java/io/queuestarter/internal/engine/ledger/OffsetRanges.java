@@ -79,11 +79,7 @@ public final class OffsetRanges {
 
 	/** Returns the offsets below a limit. */
 	public OffsetRanges below(long offset) {
-		Builder below = new Builder();
-		for (int range = 0; range < this.ranges && first(range) < offset; range++) {
-			below.add(first(range), Math.min(last(range), offset - 1));
-		}
-		return below.build();
+		return between(Long.MIN_VALUE, offset);
 	}
 
 	/**

@@ -112,7 +112,7 @@ class AckedSetCodecRandomTests {
 			ledger.advance();
 			long watermark = ledger.watermark();
 
-			assertThat(this.codec.encode(ledger, watermark + 9))
+			assertThat(this.codec.encode(ledger, watermark + 9, PartitionStamp.NONE, CrashMark.NONE, CopyMark.NONE))
 				.isEqualTo(this.codec.encode(watermark, new AckedSet(ledger.settledAboveWatermark(), watermark + 9)));
 		}
 	}
@@ -140,7 +140,7 @@ class AckedSetCodecRandomTests {
 					ledger.appendSettled(offset);
 				}
 				if (records % 500 == 0) {
-					assertThat(this.codec.encode(ledger, ledger.next()).truncated()).isFalse();
+					assertThat(this.codec.encode(ledger, ledger.next(), PartitionStamp.NONE, CrashMark.NONE, CopyMark.NONE).truncated()).isFalse();
 				}
 			}
 		}

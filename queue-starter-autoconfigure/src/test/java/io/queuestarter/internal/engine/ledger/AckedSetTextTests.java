@@ -54,8 +54,8 @@ class AckedSetTextTests {
 	void textKeepsNothingOfThePartitionThatWasEncodedBefore() {
 		assertEncodedAfterAnother(() -> this.codec.encode(WATERMARK, new AckedSet(OffsetRanges.EMPTY, 47)), "05");
 		assertEncodedAfterAnother(() -> this.codec.encode(WATERMARK, new AckedSet(ranges(50, 50), 47),
-				PartitionStamp.NONE, CrashMark.NONE), "05 00 01");
-		assertEncodedAfterAnother(() -> this.codec.encode(new PartitionLedger<>(1, WATERMARK, ranges(43, 43)), 47),
+				PartitionStamp.NONE, CrashMark.NONE, CopyMark.NONE), "05 00 01");
+		assertEncodedAfterAnother(() -> this.codec.encode(new PartitionLedger<>(1, WATERMARK, ranges(43, 43)), 47, PartitionStamp.NONE, CrashMark.NONE, CopyMark.NONE),
 				"05 02");
 	}
 

@@ -32,7 +32,7 @@ class CopyMarkTests {
 
 				assertThat(AckedSetText.copiesIn(text)).isEqualTo(copies);
 				assertThat(AckedSetText.read(0, text)).isPresent()
-					.isEqualTo(AckedSetText.read(0, this.codec.encode(0, set, stamp, crash).text()));
+					.isEqualTo(AckedSetText.read(0, this.codec.encode(0, set, stamp, crash, CopyMark.NONE).text()));
 			}
 		}
 	}

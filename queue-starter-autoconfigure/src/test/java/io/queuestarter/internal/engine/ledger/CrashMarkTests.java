@@ -40,7 +40,7 @@ class CrashMarkTests {
 	/** Earlier versions read numbers of up to ten bytes, with or without padding. */
 	@Test
 	void markOfAnOrderlyEndNamesNoOffset() {
-		String text = new AckedSetCodec().encode(0, AckedSet.EMPTY, PartitionStamp.of("trips", 0), EndMark.ORDERLY)
+		String text = new AckedSetCodec().encode(0, AckedSet.EMPTY, PartitionStamp.of("trips", 0), EndMark.ORDERLY, CopyMark.NONE)
 			.text();
 
 		assertThat(AckedSetText.read(0, text))
@@ -83,7 +83,7 @@ class CrashMarkTests {
 	}
 
 	private String encode(long begun, CrashMark mark) {
-		return new AckedSetCodec().encode(this.ledger, begun, STAMP, mark).text();
+		return new AckedSetCodec().encode(this.ledger, begun, STAMP, mark, CopyMark.NONE).text();
 	}
 
 	private static AckedSetText read(String text) {

@@ -119,7 +119,7 @@ class DeferredKeysTextTests {
 		this.codec.limitTo(512);
 
 		AckedSetCodec.Encoded encoded = this.codec.encode(100,
-				new AckedSet(scatteredAfter(200, 0), 200, List.of(), keys), STAMP, CrashMark.START);
+				new AckedSet(scatteredAfter(200, 0), 200, List.of(), keys), STAMP, CrashMark.START, CopyMark.NONE);
 
 		assertThat(encoded.truncated()).isTrue();
 		assertThat(AckedSetText.read(100, encoded.text())).contains(new AckedSetText(
@@ -156,7 +156,7 @@ class DeferredKeysTextTests {
 	}
 
 	private AckedSetCodec.Encoded encode(AckedSet set) {
-		return this.codec.encode(100, set, STAMP, CrashMark.NONE);
+		return this.codec.encode(100, set, STAMP, CrashMark.NONE, CopyMark.NONE);
 	}
 
 	/** All offsets from the watermark to the front, and then every thousandth. */

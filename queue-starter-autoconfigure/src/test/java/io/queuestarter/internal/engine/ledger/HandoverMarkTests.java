@@ -10,7 +10,7 @@ class HandoverMarkTests {
 	void nextOwnerReadsTheMarkFromTheCommit() {
 		HandoverMark mark = new HandoverMark(700, 0);
 
-		String text = new AckedSetCodec().encode(0, AckedSet.EMPTY, PartitionStamp.NONE, mark).text();
+		String text = new AckedSetCodec().encode(0, AckedSet.EMPTY, PartitionStamp.NONE, mark, CopyMark.NONE).text();
 
 		assertThat(AckedSetText.read(0, text).orElseThrow().mark()).isEqualTo(mark);
 	}

@@ -52,11 +52,11 @@ class MetadataSpaceTests {
 		PartitionStamp stamp = new PartitionStamp(1);
 		this.codec.limitTo(35);
 
-		String text = this.codec.encode(0, AckedSet.EMPTY, stamp, mark).text();
+		String text = this.codec.encode(0, AckedSet.EMPTY, stamp, mark, CopyMark.NONE).text();
 		this.codec.limitTo(19);
 
 		assertThat(AckedSetText.read(0, text)).map(AckedSetText::mark).contains(mark);
-		assertThat(this.codec.encode(0, AckedSet.EMPTY, stamp, mark)).isEqualTo(new AckedSetCodec.Encoded("", false));
+		assertThat(this.codec.encode(0, AckedSet.EMPTY, stamp, mark, CopyMark.NONE)).isEqualTo(new AckedSetCodec.Encoded("", false));
 	}
 
 	@ParameterizedTest

@@ -39,7 +39,7 @@ class PartitionStampTests {
 	}
 
 	private static PartitionStamp committedStamp(OffsetRanges settled, CrashMark mark) {
-		String text = new AckedSetCodec().encode(0, new AckedSet(settled, 2), STAMP, mark).text();
+		String text = new AckedSetCodec().encode(0, new AckedSet(settled, 2), STAMP, mark, CopyMark.NONE).text();
 		return AckedSetText.read(0, text).orElseThrow().stamp();
 	}
 

@@ -1,7 +1,6 @@
 package io.queuestarter.internal.engine.consumer.client;
 
 import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -19,6 +18,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.TimeSource;
+import io.queuestarter.internal.base.cluster.Consumers;
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.reread.Readers;
 
@@ -83,10 +83,6 @@ public final class CombinedConsumer implements InvocationHandler {
 				new Class<?>[] { Consumer.class }, this);
 	}
 
-	Set<TopicPartition> readerPartitions() {
-		return this.readerPartitions;
-	}
-
 	/** Sets the partitions of the reader. New ones need a seek before the next poll. */
 	public void assignToReader(Set<TopicPartition> partitions) {
 		if (partitions.isEmpty() && this.reader != null) {
@@ -111,7 +107,7 @@ public final class CombinedConsumer implements InvocationHandler {
 	public @Nullable Object invoke(Object proxy, Method method, @Nullable Object @Nullable [] args) throws Throwable {
 		Object first = (args != null && args.length > 0) ? args[0] : null;
 		if (method.getName().equals("wakeup") || this.reader == null) {
-			return pass(this.member, method, args);
+			return Consumers.pass(this.member, method, args);
 		}
 		this.isIdle &= !method.getName().equals("seek");
 		return switch (method.getName()) {
@@ -121,7 +117,7 @@ public final class CombinedConsumer implements InvocationHandler {
 			case "pause", "resume", "seekToBeginning", "seekToEnd", "endOffsets" ->
 				passToBoth(method, Objects.requireNonNull(args));
 			default ->
-				pass((first instanceof TopicPartition partition) ? consumerOf(partition) : this.member, method, args);
+				Consumers.pass((first instanceof TopicPartition partition) ? consumerOf(partition) : this.member, method, args);
 		};
 	}
 
@@ -189,7 +185,7 @@ public final class CombinedConsumer implements InvocationHandler {
 			@Nullable Object[] part = args.clone();
 			part[0] = own;
 			this.isIdle &= consumer != current || own.isEmpty();
-			if (!own.isEmpty() && pass(consumer, method, part) instanceof Map<?, ?> answer) {
+			if (!own.isEmpty() && Consumers.pass(consumer, method, part) instanceof Map<?, ?> answer) {
 				answers.putAll(answer);
 			}
 		}
@@ -200,16 +196,6 @@ public final class CombinedConsumer implements InvocationHandler {
 		Set<TopicPartition> both = new HashSet<>(one);
 		both.addAll(other);
 		return both;
-	}
-
-	private static @Nullable Object pass(Consumer<?, ?> consumer, Method method, @Nullable Object @Nullable [] args)
-			throws Throwable {
-		try {
-			return method.invoke(consumer, args);
-		}
-		catch (InvocationTargetException ex) {
-			throw ex.getTargetException();
-		}
 	}
 
 }

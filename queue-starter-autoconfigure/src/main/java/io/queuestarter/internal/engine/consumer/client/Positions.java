@@ -108,23 +108,21 @@ public final class Positions {
 
 	/** Records after the position, as of the last fetch; 0 if unknown. */
 	public long lag(TopicPartition partition) {
-		try {
-			return this.consumer.currentLag(partition).orElse(0);
-		}
-		catch (KafkaException | IllegalStateException ex) {
-			LOGGER.debug("Lag of '{}' is unknown", partition, ex);
-			return 0;
-		}
+		return lagOr(0, partition);
 	}
 
 	/** Whether a partition is known to have no more records. */
 	public boolean isAtEnd(TopicPartition partition) {
+		return lagOr(1, partition) == 0;
+	}
+
+	private long lagOr(long unknown, TopicPartition partition) {
 		try {
-			return this.consumer.currentLag(partition).orElse(1) == 0;
+			return this.consumer.currentLag(partition).orElse(unknown);
 		}
 		catch (KafkaException | IllegalStateException ex) {
 			LOGGER.debug("Lag of '{}' is unknown", partition, ex);
-			return false;
+			return unknown;
 		}
 	}
 

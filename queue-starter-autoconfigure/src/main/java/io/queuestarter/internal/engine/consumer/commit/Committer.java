@@ -94,8 +94,8 @@ public final class Committer implements PollStep {
 		this.time = time;
 		this.intake = intake;
 		this.recreatedTopics = recreatedTopics;
-		this.limit = queue.metadataLimit();
-		this.schedule = new CommitSchedule(queue.commitInterval().toNanos(), time.nanoTime());
+		this.limit = queue.shared().metadataLimit();
+		this.schedule = new CommitSchedule(queue.settings().commitInterval().toNanos(), time.nanoTime());
 	}
 
 	public CommitSchedule schedule() {
@@ -139,7 +139,7 @@ public final class Committer implements PollStep {
 		if (!hasUncommitted()) {
 			return NO_DEADLINE;
 		}
-		long interval = this.queue.commitInterval().toNanos();
+		long interval = this.queue.settings().commitInterval().toNanos();
 		return Math.max(Math.min(this.schedule.nanosUntilDue(nowNanos), interval), SHORTEST_NANOS);
 	}
 
@@ -220,7 +220,7 @@ public final class Committer implements PollStep {
 	 * answer.
 	 */
 	private boolean awaitIds(IdRequest request, Duration wait) {
-		return this.queue.pollBudget().poll(wait.toNanos(), (nanos) -> request.await(Duration.ofNanos(nanos)));
+		return this.queue.shared().pollBudget().poll(wait.toNanos(), (nanos) -> request.await(Duration.ofNanos(nanos)));
 	}
 
 	private Map<OwnedPartition, OffsetAndMetadata> changes() {

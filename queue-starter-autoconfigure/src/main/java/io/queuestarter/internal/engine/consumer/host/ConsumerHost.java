@@ -14,7 +14,6 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.cluster.GroupDescription;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
-import io.queuestarter.internal.engine.consumer.client.PollBudget;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 import io.queuestarter.internal.engine.waiting.SideTopics;
@@ -36,18 +35,6 @@ public interface ConsumerHost {
 	PollLoopSettings settings();
 
 	SharedState shared();
-
-	default Duration commitInterval() {
-		return settings().commitInterval();
-	}
-
-	default PollBudget pollBudget() {
-		return shared().pollBudget();
-	}
-
-	default MetadataLimit metadataLimit() {
-		return shared().metadataLimit();
-	}
 
 	default StartEvents startEvents() {
 		return new StartEvents() {

@@ -19,7 +19,6 @@ import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.consumer.client.Positions;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
-import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 
 /**
  * The back pressure of one Kafka consumer. It moves polled records to ledger and
@@ -160,7 +159,7 @@ public final class FetchFlowControl {
 		this.pendingBytes = 0;
 		for (RangeReader partition : this.busy) {
 			this.pendingBytes += partition.pending().bytes();
-			partition.setPaused(partition.isPaused() ? !mayResume(partition) : mustPause(partition));
+			partition.setPaused(mustPause(partition));
 			if (partition.isPaused() && partition.isOverBytes() && !partition.range().window().isFull()) {
 				partition.range().memory().noteBlocked();
 			}
@@ -246,20 +245,14 @@ public final class FetchFlowControl {
 		return partition.usesQueueBuffer() ? partition.range().queues().buffered() : 0;
 	}
 
-	private boolean mustPause(RangeReader partition) {
-		PartitionRange range = partition.range();
-		return isFetchUseless(partition) || range.window().isFull() || partition.isOverBytes()
-				|| waiting(partition) >= this.limits.partitionRecords();
-	}
-
 	/**
 	 * A partition resumes only at half of its limit of buffered records, so that it does
 	 * not pause and resume for each record.
 	 */
-	private boolean mayResume(RangeReader partition) {
-		PartitionRange range = partition.range();
-		return !isFetchUseless(partition) && !range.window().isFull() && !partition.isOverBytes()
-				&& waiting(partition) <= this.limits.partitionRecords() / 2;
+	private boolean mustPause(RangeReader partition) {
+		int limit = this.limits.partitionRecords();
+		return isFetchUseless(partition) || partition.lacksRoom()
+				|| (partition.isPaused() ? waiting(partition) > limit / 2 : waiting(partition) >= limit);
 	}
 
 	/**

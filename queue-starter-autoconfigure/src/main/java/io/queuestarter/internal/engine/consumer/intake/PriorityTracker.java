@@ -8,7 +8,6 @@ import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
-import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 
 /**
  * Finds the highest topic priority that still has records to read, so that lower
@@ -66,8 +65,7 @@ public final class PriorityTracker {
 	 * Whether further records of the partition could not run, even if slots were free.
 	 */
 	private boolean isBlocked(RangeReader partition) {
-		PartitionRange range = partition.range();
-		return partition.isHeld() || range.queues().isPaused() || range.window().isFull() || partition.isOverBytes()
+		return partition.isHeld() || partition.range().queues().isPaused() || partition.lacksRoom()
 				|| partition.nanosUntilDue(this.time) > 0;
 	}
 

@@ -1,7 +1,6 @@
 package io.queuestarter.internal.engine.consumer.membership;
 
 import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -17,6 +16,7 @@ import org.apache.kafka.common.errors.UnreleasedInstanceIdException;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.TimeSource;
+import io.queuestarter.internal.base.cluster.Consumers;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
 
 /**
@@ -82,7 +82,7 @@ final class StaticMember implements InvocationHandler {
 			case "subscribe" -> {
 				this.subscribe = method;
 				this.subscription = withJoinListener(args);
-				return pass(method, this.subscription);
+				return Consumers.pass(this.consumer, method, this.subscription);
 			}
 			case "wakeup" -> this.signal.raise();
 			case "close" -> this.members.noLongerRefused(this.instanceId);
@@ -90,16 +90,7 @@ final class StaticMember implements InvocationHandler {
 				// Passed on unchanged.
 			}
 		}
-		return pass(method, args);
-	}
-
-	private @Nullable Object pass(Method method, @Nullable Object @Nullable [] args) throws Throwable {
-		try {
-			return method.invoke(this.consumer, args);
-		}
-		catch (InvocationTargetException ex) {
-			throw ex.getTargetException();
-		}
+		return Consumers.pass(this.consumer, method, args);
 	}
 
 	private ConsumerRecords<byte[], byte[]> poll(Duration timeout) throws Throwable {
@@ -131,7 +122,7 @@ final class StaticMember implements InvocationHandler {
 		this.consumer = next;
 		this.refused = false;
 		if (this.subscribe != null) {
-			pass(this.subscribe, this.subscription);
+			Consumers.pass(this.consumer, this.subscribe, this.subscription);
 		}
 	}
 

@@ -163,7 +163,7 @@ public final class PartitionStarter {
 	}
 
 	private boolean begin(Collection<TopicPartition> partitions, Duration leaderTimeout) {
-		Map<TopicPartition, OffsetAndMetadata> found = readCommits(partitions);
+		Map<TopicPartition, OffsetAndMetadata> found = requestOrPause(partitions, () -> this.consumer.committed(new HashSet<>(partitions), TIMEOUT));
 		Map<TopicPartition, OffsetAndMetadata> committed = (found != null) ? requestOrPause(partitions, () -> {
 			seekByDuration(partitions, found, leaderTimeout);
 			return skipMergedCopies(partitions, found);
@@ -231,7 +231,7 @@ public final class PartitionStarter {
 		Map<TopicPartition, OffsetAndTimestamp> young = this.consumer.offsetsForTimes(times, timeout);
 		ends.forEach((partition, end) -> {
 			OffsetAndTimestamp first = young.get(partition);
-			seek(partition, () -> this.consumer.seek(partition, (first != null) ? first.offset() : end));
+			unlessRevoked(partition, () -> this.consumer.seek(partition, (first != null) ? first.offset() : end));
 		});
 	}
 
@@ -286,8 +286,11 @@ public final class PartitionStarter {
 		else if (commit == null) {
 			// Regardless of auto.offset.reset, no record may be skipped in new partitions
 			// or in topics that only the queue writes.
-			if (isNew || holdsCopies || this.reset.isLatest()) {
-				seek(id, isNew || holdsCopies);
+			if (isNew || holdsCopies) {
+				unlessRevoked(id, () -> this.consumer.seekToBeginning(List.of(id)));
+			}
+			else if (this.reset.isLatest()) {
+				unlessRevoked(id, () -> this.consumer.seekToEnd(List.of(id)));
 			}
 			if (this.reset.skipsOldRecords()) {
 				this.awaitingFirstPosition.add(id);
@@ -299,7 +302,7 @@ public final class PartitionStarter {
 	public void restartFromBeginning(Collection<TopicPartition> partitions) {
 		for (TopicPartition partition : partitions) {
 			restart(partition);
-			seek(partition, true);
+			unlessRevoked(partition, () -> this.consumer.seekToBeginning(List.of(partition)));
 			this.awaitingFirstPosition.add(partition);
 		}
 	}
@@ -337,17 +340,7 @@ public final class PartitionStarter {
 	 * after a gap.
 	 */
 	public void seekWhereRequired() {
-		this.intake.awaitingSeek().removeIf((partition) -> {
-			try {
-				this.intake.requirePartition(partition).reader().seekToNext(this.consumer);
-				return true;
-			}
-			catch (IllegalStateException ex) {
-				LOGGER.debug("Queue '{}' could not seek in '{}', which is being revoked", this.queue.id(), partition,
-						ex);
-				return false;
-			}
-		});
+		this.intake.awaitingSeek().removeIf((id) -> unlessRevoked(id, () -> this.intake.requirePartition(id).reader().seekToNext(this.consumer)));
 	}
 
 	/**
@@ -392,49 +385,27 @@ public final class PartitionStarter {
 		this.sideCatchUp.started(owned);
 		owned.ranges().all().forEach((range) -> range.queues().pause(this.queue.isPaused(partition)));
 		if (!owned.reader().isPositioned()) {
-			pause(partition);
+			// The seek follows later, because the application may still seek relative to
+			// the commit.
+			unlessRevoked(partition, () -> this.consumer.pause(List.of(partition)));
 		}
 		return owned;
 	}
 
 	/**
-	 * Pauses a partition until its seek. The seek follows later, because the application
-	 * may still seek relative to the commit.
+	 * Seeks or pauses, and returns whether that has worked. A failure is only logged: with
+	 * the consumer protocol, Kafka's client may remove a partition at any time on its own
+	 * thread. The rebalance callback follows.
 	 */
-	private void pause(TopicPartition partition) {
+	private boolean unlessRevoked(TopicPartition partition, Runnable action) {
 		try {
-			this.consumer.pause(List.of(partition));
+			action.run();
+			return true;
 		}
 		catch (IllegalStateException ex) {
-			LOGGER.debug("Queue '{}' could not pause '{}', which is being revoked", this.queue.id(), partition, ex);
+			LOGGER.debug("Queue '{}' could not seek in or pause '{}', which is being revoked", this.queue.id(), partition, ex);
+			return false;
 		}
-	}
-
-	private void seek(TopicPartition partition, boolean toBeginning) {
-		seek(partition, toBeginning ? () -> this.consumer.seekToBeginning(List.of(partition))
-				: () -> this.consumer.seekToEnd(List.of(partition)));
-	}
-
-	/**
-	 * A failure is ignored: with the consumer protocol, Kafka's client may remove a
-	 * partition at any time on its own thread. The rebalance callback follows.
-	 */
-	private void seek(TopicPartition partition, Runnable seek) {
-		try {
-			seek.run();
-		}
-		catch (IllegalStateException ex) {
-			LOGGER.debug("Queue '{}' could not seek in '{}', which is being revoked", this.queue.id(), partition, ex);
-		}
-	}
-
-	/**
-	 * Reads the committed offsets. Without a response, the partitions are paused.
-	 * @return committed offsets, null for partitions without one; or null without a
-	 * response
-	 */
-	private @Nullable Map<TopicPartition, OffsetAndMetadata> readCommits(Collection<TopicPartition> partitions) {
-		return requestOrPause(partitions, () -> this.consumer.committed(new HashSet<>(partitions), TIMEOUT));
 	}
 
 	/** Stops waiting for partitions that were started, revoked or lost. */

@@ -4,24 +4,31 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.Set;
 
+import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.common.TopicPartition;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
-import io.queuestarter.internal.engine.consumer.client.FetchPauses;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 
 /**
  * Combines all reasons for which partitions of one consumer are not fetched: a full
  * buffer, an unknown commit, an outstanding seek, or a pause by Spring Kafka's container.
+ * The container's pauses are kept apart from those of the queue, so that neither ends
+ * those of the other, and the container sees only its own.
+ * <p>
  * It also reports to the queue the partitions whose polled records must not start.
  * <em>Consumer thread only.</em>
  */
 public final class PausedPartitions {
 
+	private static final Logger LOGGER = LoggerFactory.getLogger(PausedPartitions.class);
+
 	private final ConsumerHost queue;
 
-	private final FetchPauses pauses;
+	private final Consumer<?, ?> consumer;
 
 	private final Intake intake;
 
@@ -29,30 +36,65 @@ public final class PausedPartitions {
 
 	private final SidePartitions sidePartitions;
 
+	private final Set<TopicPartition> byContainer = new HashSet<>();
+
+	/** The container's pauses with their side partitions, as the queue knows them. */
+	private Set<TopicPartition> reported = Set.of();
+
 	/** Partitions that another instance may own by now. */
 	private Set<TopicPartition> cutOff = Set.of();
 
-	public PausedPartitions(ConsumerHost queue, FetchPauses pauses, Intake intake, PartitionStarter starter,
+	public PausedPartitions(ConsumerHost queue, Consumer<?, ?> consumer, Intake intake, PartitionStarter starter,
 			SidePartitions sidePartitions) {
 		this.queue = queue;
-		this.pauses = pauses;
+		this.consumer = consumer;
 		this.intake = intake;
 		this.starter = starter;
 		this.sidePartitions = sidePartitions;
 	}
 
-	/** Partitions that must not be fetched now. */
+	/** Partitions that the queue does not want fetched now. */
 	public Set<TopicPartition> paused() {
 		Set<TopicPartition> paused = new HashSet<>(this.intake.flowControl().paused());
 		paused.addAll(this.starter.waiting());
 		paused.addAll(this.intake.awaitingSeek());
-		paused.addAll(this.sidePartitions.pausedWith(this.pauses.byContainer()));
+		paused.addAll(this.sidePartitions.pausedWith(this.byContainer));
 		return paused;
 	}
 
 	public void apply() {
-		this.pauses.apply(paused());
+		Set<TopicPartition> wanted = paused();
+		wanted.addAll(this.byContainer);
+		pauseOnly(wanted);
 		reportContainerPauses();
+	}
+
+	/**
+	 * Pauses partitions, and resumes all others. This can fail with the consumer protocol,
+	 * because Kafka's client may remove a partition on its own thread at any time. The
+	 * next call makes up for that, because it compares with what the consumer has actually
+	 * paused.
+	 */
+	private void pauseOnly(Set<TopicPartition> partitions) {
+		Set<TopicPartition> paused = this.consumer.paused();
+		if (partitions.isEmpty() && paused.isEmpty()) {
+			return;
+		}
+		Set<TopicPartition> resume = new HashSet<>(paused);
+		resume.removeAll(partitions);
+		Set<TopicPartition> pause = new HashSet<>(partitions);
+		pause.removeAll(paused);
+		if (!pause.isEmpty()) {
+			pause.retainAll(this.consumer.assignment());
+		}
+		try {
+			this.consumer.pause(pause);
+			this.consumer.resume(resume);
+		}
+		catch (IllegalStateException ex) {
+			LOGGER.debug("Queue '{}' could not pause or resume partitions; next attempt before the next poll",
+					this.queue.id(), ex);
+		}
 	}
 
 	/**
@@ -60,7 +102,15 @@ public final class PausedPartitions {
 	 * already must wait, too.
 	 */
 	private void reportContainerPauses() {
-		this.pauses.notifyIfChanged(this.sidePartitions::pausedWith, (all) -> this.queue.pausedByContainer(this, all));
+		if (this.byContainer.isEmpty() && this.reported.isEmpty()) {
+			return;
+		}
+		Set<TopicPartition> all = new HashSet<>(this.byContainer);
+		all.addAll(this.sidePartitions.pausedWith(this.byContainer));
+		if (!all.equals(this.reported)) {
+			this.reported = all;
+			this.queue.pausedByContainer(this, all);
+		}
 	}
 
 	/**
@@ -68,19 +118,19 @@ public final class PausedPartitions {
 	 * container may check it.
 	 */
 	public void pause(Collection<TopicPartition> partitions) {
-		this.pauses.add(partitions);
+		this.byContainer.addAll(partitions);
 		apply();
 	}
 
 	/** Resumes partitions for the container. */
 	public void resume(Collection<TopicPartition> partitions) {
-		this.pauses.remove(partitions);
+		partitions.forEach(this.byContainer::remove);
 		apply();
 	}
 
 	/** Partitions paused by the container. */
 	public Set<TopicPartition> byContainer() {
-		return this.pauses.byContainer();
+		return this.byContainer.isEmpty() ? Set.of() : OrderedCopy.of(this.byContainer);
 	}
 
 	/**
@@ -104,7 +154,7 @@ public final class PausedPartitions {
 
 	/** Ends the container's pauses of partitions that are no longer assigned. */
 	public void forget(Collection<TopicPartition> partitions) {
-		this.pauses.remove(partitions);
+		partitions.forEach(this.byContainer::remove);
 		reportContainerPauses();
 	}
 

@@ -25,8 +25,11 @@ import io.queuestarter.internal.engine.delivery.range.Progress;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
+import io.queuestarter.internal.engine.ledger.CopyMark;
+import io.queuestarter.internal.engine.ledger.CrashMark;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 import io.queuestarter.internal.engine.ledger.PartitionLedger;
+import io.queuestarter.internal.engine.ledger.PartitionStamp;
 import io.queuestarter.test.ManualClock;
 import io.queuestarter.testkit.NoAnswers;
 import io.queuestarter.testkit.Records;
@@ -548,7 +551,7 @@ class IntakeTests {
 		assertThat(ledger(intake, P0).watermark()).isEqualTo(far);
 		OffsetRanges settled = ledger(intake, P0).settledAboveWatermark();
 		assertThat(settled).isEqualTo(ranges(far + 1, farther + 5));
-		String text = new AckedSetCodec().encode(ledger(intake, P0), 0).text();
+		String text = new AckedSetCodec().encode(ledger(intake, P0), 0, PartitionStamp.NONE, CrashMark.NONE, CopyMark.NONE).text();
 		assertThat(AckedSetCodec.decode(far, text)).contains(new AckedSet(settled, far));
 
 		fixture.settle(held);
