@@ -50,7 +50,8 @@ final class SimulatedConsumer {
 		this.log = new SimulatedLog(this.partitions, firstOffsets);
 		MockConsumer<byte[], byte[]> member = this.log.newConsumer();
 		Readers readers = (purpose) -> this.log.newConsumer();
-		this.consumer = new ConsumerProxyHandler(() -> queue.add(member, readers, new NoWait(), OffsetReset.BY_CLIENT))
+		this.consumer = new ConsumerProxyHandler(
+				() -> queue.consumers().add(member, readers, new NoWait(), OffsetReset.BY_CLIENT))
 			.proxy();
 		this.consumer.subscribe(queue.topics().subscription(), new ConsumerRebalanceListener() {
 

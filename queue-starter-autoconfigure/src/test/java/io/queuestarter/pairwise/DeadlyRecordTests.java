@@ -317,7 +317,8 @@ class DeadlyRecordTests {
 		world.kafka.commits.put(trips.get(0).source(),
 				new OffsetAndMetadata(0,
 						new AckedSetCodec()
-							.encode(0, settled, PartitionStamp.NONE, new CrashMark(CrashMark.Step.ALONE, crashes, 5), CopyMark.NONE)
+							.encode(0, settled, PartitionStamp.NONE, new CrashMark(CrashMark.Step.ALONE, crashes, 5),
+									CopyMark.NONE)
 							.text()));
 
 		world.join();

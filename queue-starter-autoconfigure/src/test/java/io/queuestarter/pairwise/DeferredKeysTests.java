@@ -441,7 +441,7 @@ class DeferredKeysTests {
 	@Test
 	void interceptorForBytesPreventsRereading() {
 		this.world = Ledgers.start(Ledgers.strict().withReports());
-		owner().queue.setHasByteInterceptors(true);
+		owner().queue.consumers().setHasByteInterceptors(true);
 		send(30_000, 20, 1).forEach((trip) -> trip.millis = 0);
 		poison(true);
 

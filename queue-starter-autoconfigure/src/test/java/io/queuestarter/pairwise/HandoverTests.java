@@ -202,7 +202,7 @@ class HandoverTests {
 		World world = withSlowCalls(reason.equals("no reports") ? setup.with("reports.topic", "none") : setup, 1,
 				8_000);
 		world.kafka.refuses = (topic) -> reason.equals("writes fail");
-		world.instances.get(0).queue.setHasRebalanceListener(reason.equals("rebalance listener"));
+		world.instances.get(0).queue.consumers().setHasRebalanceListener(reason.equals("rebalance listener"));
 
 		world.join();
 		world.runUntil(MINUTE, () -> world.instances.get(1).sourcePartitions() == 3);

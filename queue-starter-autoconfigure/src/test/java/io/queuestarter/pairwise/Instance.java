@@ -168,7 +168,8 @@ final class Instance {
 		}
 		this.queue.engines().forEach(this::bind);
 		this.queue.bind(CONTAINER, 1);
-		this.queue.sessionPolicy(new FakeSession(this.queue.settings().properties().takeoverTime() != null));
+		this.queue.consumers()
+			.sessionPolicy(new FakeSession(this.queue.settings().properties().takeoverTime() != null));
 		this.queues.add(this.queue);
 		this.queue.starting();
 		this.consumer = new ConsumerProxyHandler(this::newConsumer).proxy();
@@ -188,8 +189,9 @@ final class Instance {
 		this.waits = 0;
 		this.member.isDraining = false;
 		this.member.standsStill = this.clock.standstill();
-		return this.queue.add(this.member.proxy(), (purpose) -> this.world.kafka.reader(purpose.properties(null)),
-				new Signal(), this.world.offsetReset);
+		return this.queue.consumers()
+			.add(this.member.proxy(), (purpose) -> this.world.kafka.reader(purpose.properties(null)), new Signal(),
+					this.world.offsetReset);
 	}
 
 	private void startView(BackgroundTasks tasks) {

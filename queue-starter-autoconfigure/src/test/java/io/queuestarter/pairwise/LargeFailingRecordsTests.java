@@ -221,7 +221,7 @@ class LargeFailingRecordsTests {
 	@ValueSource(booleans = { false, true })
 	void memoryThatCannotBeFreedIsAFinding(boolean hasInterceptor) {
 		this.world = Ledgers.start(ordered().withReports().with("timeout", "1s"));
-		this.world.instances.get(0).queue.setHasByteInterceptors(hasInterceptor);
+		this.world.instances.get(0).queue.consumers().setHasByteInterceptors(hasInterceptor);
 		sendFailing(7, 1, (trip, number) -> {
 			trip.bytes = 900_000;
 			trip.blockMillis = hasInterceptor ? 0 : 20_000;

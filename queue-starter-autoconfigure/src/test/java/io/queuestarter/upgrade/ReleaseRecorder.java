@@ -57,10 +57,9 @@ class ReleaseRecorder {
 		moveResolvedOffsetsToANote();
 		StoredData.saveWithReports(this.release, "", this.topic);
 		Files.write(this.release.file("report-constants.txt"), ReportSamples.constantNames());
-		Files.write(this.release.file("commit-texts.txt"),
-				ReleasedFormatsTests.COMMITS.stream()
-					.map((text) -> new AckedSetCodec().encode(10, text.set(), text.stamp(), text.mark(), CopyMark.NONE).text())
-					.toList());
+		Files.write(this.release.file("commit-texts.txt"), ReleasedFormatsTests.COMMITS.stream()
+			.map((text) -> new AckedSetCodec().encode(10, text.set(), text.stamp(), text.mark(), CopyMark.NONE).text())
+			.toList());
 		Files.write(this.release.file("handover.txt"), ReleasedFormatsTests.handover());
 		Files.write(this.release.file("unfinished.txt"), finish());
 		Files.writeString(this.release.file("inbox.sql"),

@@ -132,7 +132,8 @@ class ReleasedFormatsTests {
 
 	/** The commit of a handover, followed by its notice. */
 	static List<String> handover() {
-		String commit = new AckedSetCodec().encode(10, withGap(), PartitionStamp.NONE, new HandoverMark(4711, 15), CopyMark.NONE)
+		String commit = new AckedSetCodec()
+			.encode(10, withGap(), PartitionStamp.NONE, new HandoverMark(4711, 15), CopyMark.NONE)
 			.text();
 		LongFunction<List<String>> name = (offset) -> List
 			.of(HandoverNotice.nameOf("topic-id", new ConsumerRecord<>("trips", 3, offset, "", "")));

@@ -189,7 +189,7 @@ public final class QueueControl implements QueueEvents {
 	 * broker.
 	 */
 	public void renewCommits() {
-		this.queue.renewCommits();
+		this.queue.consumers().renewCommits();
 		this.commands.renew();
 	}
 

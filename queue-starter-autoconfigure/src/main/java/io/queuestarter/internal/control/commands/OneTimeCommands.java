@@ -105,7 +105,7 @@ public final class OneTimeCommands {
 			case RETRY, DEAD_LETTER, SKIP -> onRecord(command);
 			case GIVE_UP -> this.queue.deadLetterPaused(false);
 			case PAUSE_JOB, RESUME_JOB, CANCEL_JOB -> this.jobHandler.apply(command);
-			case END_SEARCH -> this.queue.endCrashSearches();
+			case END_SEARCH -> this.queue.consumers().endCrashSearches();
 			case RETRY_ALL -> this.retryAll.start(command);
 			case PAUSE, LIMIT, SKIP_KEY, DEAD_LETTER_KEY -> null;
 		};
@@ -140,7 +140,7 @@ public final class OneTimeCommands {
 			return records.isFinished(command.offset()) ? 0 : null;
 		}
 		if (command.action() == Command.Action.RETRY
-				&& this.queue.interventionsFor(delivery).mustKeepWaiting(delivery)) {
+				&& this.queue.lanes().interventionsFor(delivery).mustKeepWaiting(delivery)) {
 			return STILL_WAITS;
 		}
 		return actOn(command, delivery) ? 1 : null;
@@ -167,7 +167,7 @@ public final class OneTimeCommands {
 	 * meanwhile, or cannot be dead-lettered.
 	 */
 	private boolean actOn(Command command, Delivery delivery) {
-		RecordInterventions interventions = this.queue.interventionsFor(delivery);
+		RecordInterventions interventions = this.queue.lanes().interventionsFor(delivery);
 		String why = command.toString();
 		Destination deadLetterTopic = this.queue.admission().deadLetterOf(delivery);
 		return switch (command.action()) {

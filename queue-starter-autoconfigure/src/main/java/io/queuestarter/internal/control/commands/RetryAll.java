@@ -143,7 +143,7 @@ public final class RetryAll {
 			boolean isCovered = delivery.range().role().addedHeaders() == TopicRole.AddedHeaders.NONE
 					|| cutOff.covers(delivery.offset(), delivery.timestamp());
 			if (isCovered && (includesAttempted || !delivery.isBegun())
-					&& this.queue.interventionsFor(delivery).endRetryDelay(delivery)) {
+					&& this.queue.lanes().interventionsFor(delivery).endRetryDelay(delivery)) {
 				count.incrementAndGet();
 			}
 		});

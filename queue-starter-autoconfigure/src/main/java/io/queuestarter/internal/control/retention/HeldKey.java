@@ -215,7 +215,7 @@ final class HeldKey {
 		Long failed = first.lastFailedNanos();
 		if (this.imminent <= 0 && first.waitedFor(WaitReason.RETRY) && failed != null
 				&& nowNanos - failed > patienceNanos) {
-			this.queue.interventionsFor(first).endRetryDelay(first);
+			this.queue.lanes().interventionsFor(first).endRetryDelay(first);
 			return false;
 		}
 		return true;
@@ -251,7 +251,8 @@ final class HeldKey {
 	}
 
 	private boolean deadLetter(Delivery record, Threat cause) {
-		return this.queue.interventionsFor(record)
+		return this.queue.lanes()
+			.interventionsFor(record)
 			.deadLetterForRetention(record, this.letters, cause.cause() + ". The record was given up");
 	}
 

@@ -79,8 +79,7 @@ public final class ConsumerWiring {
 		SideCatchUp sideCatchUp = new SideCatchUp(queue, consumer, intake, time.nanoTime());
 		PartitionStarter starter = new PartitionStarter(queue, consumer, time, intake, recreatedTopics, crashSearch,
 				sideCatchUp, reset);
-		PausedPartitions pauses = new PausedPartitions(queue, consumer, intake, starter,
-				sidePartitions);
+		PausedPartitions pauses = new PausedPartitions(queue, consumer, intake, starter, sidePartitions);
 		Membership membership = new Membership(queue, member, consumer, pauses, time);
 		Admitter admitter = new Admitter(queue, intake, membership, starter, crashSearch,
 				new PriorityTracker(consumer, intake, time), pauses);

@@ -3,7 +3,6 @@ package io.queuestarter.internal.engine.queue;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -44,7 +43,6 @@ import io.queuestarter.internal.engine.consumer.host.SharedState;
 import io.queuestarter.internal.engine.consumer.host.StartEvents;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.IntakeLimits;
-import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.consumer.topicid.TopicIdTracker;
@@ -70,7 +68,7 @@ import io.queuestarter.internal.engine.waiting.SideTopics;
  * queue's settings and shared state, and passes their events on to the rest of the queue.
  * <em>Thread-safe.</em>
  */
-final class Consumers implements ConsumerHost {
+public final class Consumers implements ConsumerHost {
 
 	private static final Duration MAX_CLOCK_WAIT = Duration.ofSeconds(30);
 
@@ -196,8 +194,14 @@ final class Consumers implements ConsumerHost {
 		}
 	}
 
-	/** Adds a consumer; {@link #closed} removes it. */
-	QueueConsumer add(Consumer<byte[], byte[]> consumer, Readers readers, ConsumerSignal signal, OffsetReset reset) {
+	/**
+	 * Wraps a Kafka consumer in a poll loop of this queue; {@link #closed} removes it.
+	 * @param readers creates further consumers with its settings
+	 * @param signal wakes the consumer thread while it waits because a buffer is full
+	 * @param reset where partitions without a committed offset start
+	 */
+	public QueueConsumer add(Consumer<byte[], byte[]> consumer, Readers readers, ConsumerSignal signal,
+			OffsetReset reset) {
 		IntakeLimits limits = this.settings.limits().within(this.lanes.heapShare());
 		Refetcher refetcher = new Refetcher(readers, limits.bytes(), limits.partitionBytes(), limits.share().dropped(),
 				this.lanes.intakeCounts().lost(), this.time);
@@ -229,7 +233,11 @@ final class Consumers implements ConsumerHost {
 				this.settings.properties().priority().rankOf(role.source()));
 	}
 
-	void awaitApplicationWhile(BooleanSupplier condition) {
+	/**
+	 * Keeps the queue out of its group while a condition holds. Call it before the
+	 * container starts.
+	 */
+	public void awaitApplicationWhile(BooleanSupplier condition) {
 		this.awaitsApplication = condition;
 	}
 
@@ -253,7 +261,7 @@ final class Consumers implements ConsumerHost {
 	 * Ends the searches for a crashing record, and returns the number of partitions in
 	 * which they held records back.
 	 */
-	int endCrashSearches() {
+	public int endCrashSearches() {
 		int searched = (int) records().stream().filter(OpenRecords::hasSuspects).count();
 		if (searched > 0) {
 			this.endedSearches.incrementAndGet();
@@ -266,7 +274,7 @@ final class Consumers implements ConsumerHost {
 	 * Wakes the consumer threads, because a full buffer may be able to take records
 	 * again.
 	 */
-	void wakeAll() {
+	public void wakeAll() {
 		this.all.forEach((consumer) -> consumer.parts().signal().raise());
 	}
 
@@ -274,24 +282,23 @@ final class Consumers implements ConsumerHost {
 	 * Commits all offsets again, so that they do not expire. Waits for the topic ids
 	 * first, because a recreated topic must not get the old offsets.
 	 */
-	void renewCommits() {
+	public void renewCommits() {
 		this.shared.topicIds()
 			.awaitAll(partitions().stream().map((view) -> view.partition().topic()).distinct().toList(),
 					Duration.ofSeconds(3));
 		this.all.forEach((consumer) -> consumer.parts().committer().renew());
 	}
 
-	/** Has each Kafka consumer replaced before its next poll. */
-	void retireAll() {
+	/**
+	 * Has each Kafka consumer replaced by a new one, because Kafka's client stalls after
+	 * the clock was set back. Never blocks.
+	 */
+	public void retireAll() {
 		this.all.forEach(QueueConsumer::retire);
 	}
 
 	int count() {
 		return this.all.size();
-	}
-
-	boolean isEmpty() {
-		return this.all.isEmpty();
 	}
 
 	List<PartitionView> partitions() {
@@ -303,8 +310,11 @@ final class Consumers implements ConsumerHost {
 		return this.all.stream().flatMap((consumer) -> consumer.parts().views().records().stream()).toList();
 	}
 
-	/** Part of the group's partitions that this instance reads, from 0 to 1. */
-	double share() {
+	/**
+	 * Part of the group's source partitions that this instance reads.
+	 * @return a number from 0 to 1
+	 */
+	public double share() {
 		long own = partitions().stream()
 			.filter((view) -> this.partitionCounts.containsKey(view.partition().topic()))
 			.count();
@@ -312,7 +322,10 @@ final class Consumers implements ConsumerHost {
 		return (own > 0) ? (double) own / Math.max(own, all) : 0;
 	}
 
-	int partitionsPerConsumer() {
+	/**
+	 * The highest number of partitions that one consumer has.
+	 */
+	public int partitionsPerConsumer() {
 		return this.all.stream().mapToInt((consumer) -> consumer.parts().views().latest().size()).max().orElse(0);
 	}
 
@@ -331,16 +344,6 @@ final class Consumers implements ConsumerHost {
 
 	@Nullable Instant lastPoll() {
 		return this.lastPoll;
-	}
-
-	/** Age of the oldest record that holds a watermark. */
-	Duration headAge() {
-		return partitions().stream()
-			.map(PartitionView::head)
-			.filter(Objects::nonNull)
-			.map(OpenRecord::age)
-			.max(Comparator.naturalOrder())
-			.orElse(Duration.ZERO);
 	}
 
 	@Nullable String pollProblem() {
@@ -407,7 +410,11 @@ final class Consumers implements ConsumerHost {
 		this.lanes.engines().forEach(LaneEngine::markBusy);
 	}
 
-	void setHasByteInterceptors(boolean hasAny) {
+	/**
+	 * Notes whether interceptors run in the consumers, where they may change a record
+	 * each time it is read.
+	 */
+	public void setHasByteInterceptors(boolean hasAny) {
 		this.hasByteInterceptors = hasAny;
 	}
 
@@ -419,7 +426,10 @@ final class Consumers implements ConsumerHost {
 		return this.settings.adopted() != null && this.hasRebalanceListener;
 	}
 
-	void setHasRebalanceListener(boolean hasOne) {
+	/**
+	 * Sets whether the application listens for rebalances, before the container starts.
+	 */
+	public void setHasRebalanceListener(boolean hasOne) {
 		this.hasRebalanceListener = hasOne;
 	}
 
@@ -551,7 +561,10 @@ final class Consumers implements ConsumerHost {
 		this.pauses.container().pause(consumer, partitions);
 	}
 
-	void sessionPolicy(SessionPolicy policy) {
+	/**
+	 * Sets for how long the group may be silent before records stop starting.
+	 */
+	public void sessionPolicy(SessionPolicy policy) {
 		this.sessionPolicy = policy;
 	}
 

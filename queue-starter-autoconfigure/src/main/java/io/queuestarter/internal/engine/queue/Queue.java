@@ -33,30 +33,23 @@ import io.queuestarter.internal.engine.admission.Admission;
 import io.queuestarter.internal.engine.admission.MaxAgeRule;
 import io.queuestarter.internal.engine.admission.NeighbourRule;
 import io.queuestarter.internal.engine.consumer.ConsumerProxyHandler;
-import io.queuestarter.internal.engine.consumer.QueueConsumer;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
 import io.queuestarter.internal.engine.consumer.host.LogBounds;
 import io.queuestarter.internal.engine.consumer.host.OffsetReset;
-import io.queuestarter.internal.engine.consumer.host.SessionPolicy;
 import io.queuestarter.internal.engine.consumer.intake.IntakeCounts;
 import io.queuestarter.internal.engine.consumer.membership.StaticMembers;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
-import io.queuestarter.internal.engine.consumer.topicid.TopicIdTracker;
 import io.queuestarter.internal.engine.copies.KafkaCopyWriter;
-import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
-import io.queuestarter.internal.engine.delivery.handover.Handovers;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
 import io.queuestarter.internal.engine.journal.RecordJournal;
 import io.queuestarter.internal.engine.queue.limits.Limits;
-import io.queuestarter.internal.engine.queue.limits.Rates;
 import io.queuestarter.internal.engine.queue.runtime.ClusterAccess;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.internal.engine.reread.Readers;
 import io.queuestarter.internal.engine.settle.Outcomes;
-import io.queuestarter.internal.engine.settle.RecordInterventions;
 import io.queuestarter.internal.engine.spread.GroupMembership;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 
@@ -125,14 +118,14 @@ public final class Queue {
 		this.cluster = new ClusterLink(() -> runtime.clusters().of(overrides));
 		this.time = new TimeWithSkew(runtime.time(), () -> this.cluster.get().clock());
 		this.findings = new ActiveFindings(settings.id(), runtime.time());
-		this.lifecycle = new QueueLifecycle(settings.id(), group, this::stopWorkers, runtime);
+		this.lifecycle = new QueueLifecycle(settings.id(), group, () -> lanes().stop(), runtime);
 		SideTopics sideTopics = new SideTopics(settings.retry().sideTopic(), (topic) -> topics().consumes(topic));
 		ClusterAccess access = runtime.accessTo(this.cluster, QueueTopics.checks(this::topics, this::cluster));
 		KafkaCopyWriter copyWriter = runtime.newCopyWriter(settings, group,
-				(delivery) -> admission().deadLetterOf(delivery), sideTopics::markWritten, access, this.time);
+				(delivery) -> lanes().admission().deadLetterOf(delivery), sideTopics::markWritten, access, this.time);
 		NeighbourRule neighbours = new NeighbourRule(group, (source) -> this.events.firstRecordOf(source));
 		this.lanes = new QueueLanes(settings, group, sideTopics, neighbours, runtime, this.time, copyWriter,
-				this::wakeConsumers, this::share, this.lifecycle::fail);
+				() -> consumers().wakeAll(), () -> consumers().share(), this.lifecycle::fail);
 		this.topics = new QueueTopics(settings, sources, sideTopics, neighbours, this.lanes, this.lifecycle::fail);
 		this.consumers = new Consumers(settings, this.lanes, this.topics, runtime, new Consumers.Links(group, this.time,
 				access, this.findings, this.lifecycle::isOutOfMemory, this::events));
@@ -142,19 +135,6 @@ public final class Queue {
 				: IntStream.range(0, this.lanes.engines().size())
 					.mapToObj((index) -> new QueueLane(this.consumers, this.lanes.engines().get(index), index))
 					.toList();
-	}
-
-	/** Ends the current wait of each consumer thread. */
-	public void wakeConsumers() {
-		this.consumers.wakeAll();
-	}
-
-	private double share() {
-		return this.consumers.share();
-	}
-
-	private void stopWorkers() {
-		this.lanes.stop();
 	}
 
 	/**
@@ -182,14 +162,6 @@ public final class Queue {
 				}
 			});
 		}
-	}
-
-	/**
-	 * Keeps the queue out of its group while a condition holds. Call it before the
-	 * container starts.
-	 */
-	public void awaitApplicationWhile(BooleanSupplier condition) {
-		this.consumers.awaitApplicationWhile(condition);
 	}
 
 	/**
@@ -245,8 +217,10 @@ public final class Queue {
 				this.settings.isLoweredByPool("dispatch.max-in-flight")
 						? "; each record holds a database connection, so the size of the pool lowers dispatch.max-in-flight"
 						: "",
-				(bytes().limit() < this.settings.limits().bytes())
-						? "; its share of the heap lowers buffer.max-size to " + bytes().limit() / 1024 + "KB" : "",
+				(this.lanes.bytes().limit() < this.settings.limits().bytes())
+						? "; its share of the heap lowers buffer.max-size to " + this.lanes.bytes().limit() / 1024
+								+ "KB"
+						: "",
 				this.settings.properties().ordering().name().toLowerCase(Locale.ROOT), StarterRelease.NAME);
 	}
 
@@ -258,7 +232,8 @@ public final class Queue {
 	 */
 	public Consumer<byte[], byte[]> createConsumer(Supplier<Consumer<byte[], byte[]>> members, Readers readers,
 			OffsetReset reset) {
-		return new ConsumerProxyHandler(() -> add(members.get(), readers, new ConsumerSignal(), reset)).proxy();
+		return new ConsumerProxyHandler(() -> this.consumers.add(members.get(), readers, new ConsumerSignal(), reset))
+			.proxy();
 	}
 
 	/**
@@ -285,18 +260,6 @@ public final class Queue {
 		this.configuredSession = timeout;
 	}
 
-	public Handovers handovers() {
-		return this.consumers.shared().handovers();
-	}
-
-	/**
-	 * Notes whether interceptors run in the consumers, where they may change a record
-	 * each time it is read.
-	 */
-	public void setHasByteInterceptors(boolean hasAny) {
-		this.consumers.setHasByteInterceptors(hasAny);
-	}
-
 	public boolean hasByteInterceptors() {
 		return this.consumers.hasByteInterceptors();
 	}
@@ -304,39 +267,6 @@ public final class Queue {
 	/** Whether the application's rebalance listener can move the queue's position. */
 	public boolean maySeek() {
 		return this.consumers.maySeek();
-	}
-
-	/**
-	 * Sets whether the application listens for rebalances, before the container starts.
-	 */
-	public void setHasRebalanceListener(boolean hasOne) {
-		this.consumers.setHasRebalanceListener(hasOne);
-	}
-
-	/**
-	 * Has each Kafka consumer replaced by a new one, because Kafka's client stalls after
-	 * the clock was set back. Never blocks.
-	 */
-	public void replaceConsumers() {
-		this.consumers.retireAll();
-	}
-
-	/**
-	 * Wraps a Kafka consumer in a poll loop of this queue.
-	 * @param readers creates further consumers with its settings
-	 * @param signal wakes the consumer thread while it waits because a buffer is full
-	 * @param reset where partitions without a committed offset start
-	 */
-	public QueueConsumer add(Consumer<byte[], byte[]> consumer, Readers readers, ConsumerSignal signal,
-			OffsetReset reset) {
-		return this.consumers.add(consumer, readers, signal, reset);
-	}
-
-	/**
-	 * Sets for how long the group may be silent before records stop starting.
-	 */
-	public void sessionPolicy(SessionPolicy policy) {
-		this.consumers.sessionPolicy(policy);
 	}
 
 	/** Sets the log bounds that the broker reported. */
@@ -407,6 +337,10 @@ public final class Queue {
 		return this.lanes;
 	}
 
+	public Consumers consumers() {
+		return this.consumers;
+	}
+
 	/** Counts, limits and problems of this instance, for operators. */
 	public QueueFigures figures() {
 		return this.figures;
@@ -456,18 +390,6 @@ public final class Queue {
 	 */
 	public KafkaCopyWriter copyWriter() {
 		return this.lanes.copyWriter();
-	}
-
-	/**
-	 * Topic ids, which reveal topics that were deleted and created again.
-	 */
-	public TopicIdTracker topicIds() {
-		return this.consumers.shared().topicIds();
-	}
-
-	/** The rate limits of all lanes. */
-	public Rates rates() {
-		return this.lanes.rates();
 	}
 
 	/**
@@ -557,19 +479,6 @@ public final class Queue {
 		return this.events;
 	}
 
-	/** Retries, skips or dead-letters a record on request. */
-	public RecordInterventions interventionsFor(Delivery delivery) {
-		return this.lanes.interventionsFor(delivery);
-	}
-
-	/**
-	 * Ends the searches for a record that crashes the process, and returns how many
-	 * partitions had one.
-	 */
-	public int endCrashSearches() {
-		return this.consumers.endCrashSearches();
-	}
-
 	/**
 	 * The cluster that the queue reads from.
 	 * @return the cluster, which may change when the queue starts
@@ -584,14 +493,6 @@ public final class Queue {
 	 */
 	public ActiveFindings findings() {
 		return this.findings;
-	}
-
-	/**
-	 * Commits the offsets again although they have not changed, so that they do not
-	 * expire. Waits for the broker.
-	 */
-	public void renewCommits() {
-		this.consumers.renewCommits();
 	}
 
 	/**

@@ -2,9 +2,11 @@ package io.queuestarter.internal.engine.queue;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
@@ -14,6 +16,8 @@ import io.queuestarter.internal.engine.admission.MaxAgeRule;
 import io.queuestarter.internal.engine.consumer.snapshot.BacklogFigures;
 import io.queuestarter.internal.engine.consumer.snapshot.KeyFigures;
 import io.queuestarter.internal.engine.consumer.snapshot.KeyWatch;
+import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
+import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
@@ -66,13 +70,6 @@ public final class QueueFigures {
 	}
 
 	/**
-	 * The highest number of partitions that one consumer has.
-	 */
-	public int partitionsPerConsumer() {
-		return this.consumers.partitionsPerConsumer();
-	}
-
-	/**
 	 * Time of the last successful poll.
 	 * @return the time, or {@code null} before the first poll
 	 */
@@ -101,7 +98,13 @@ public final class QueueFigures {
 	 * @return the age, or zero if there is none
 	 */
 	public Duration headAge() {
-		return this.consumers.headAge();
+		return this.consumers.partitions()
+			.stream()
+			.map(PartitionView::head)
+			.filter(Objects::nonNull)
+			.map(OpenRecord::age)
+			.max(Comparator.naturalOrder())
+			.orElse(Duration.ZERO);
 	}
 
 	/**
@@ -123,7 +126,7 @@ public final class QueueFigures {
 
 	/** Whether all lanes are in an outage pause. */
 	public boolean isPausedByOutage() {
-		return this.lanes.isPausedByOutage();
+		return this.lanes.engines().stream().allMatch((engine) -> engine.circuits().isPaused());
 	}
 
 	/**
@@ -184,19 +187,15 @@ public final class QueueFigures {
 	}
 
 	/**
-	 * Part of the group's source partitions that this instance reads.
-	 * @return a number from 0 to 1
-	 */
-	public double partOfGroup() {
-		return this.consumers.share();
-	}
-
-	/**
 	 * Why no more records may be in flight.
 	 * @return the reason for the current limit; with several lanes, the most serious one
 	 */
 	public LimitReason limitReason() {
-		return this.lanes.limitReason();
+		return this.lanes.engines()
+			.stream()
+			.map((engine) -> engine.limiters().reason())
+			.max(Comparator.naturalOrder())
+			.orElse(LimitReason.MAX_IN_FLIGHT);
 	}
 
 	public int inFlight() {
@@ -227,7 +226,7 @@ public final class QueueFigures {
 
 	/** The state of each circuit breaker of the queue. */
 	public List<CircuitState> circuitStates() {
-		return this.lanes.circuitStates();
+		return this.lanes.engines().stream().flatMap((engine) -> engine.circuits().states().stream()).toList();
 	}
 
 	/**
@@ -281,7 +280,10 @@ public final class QueueFigures {
 	 * @return one entry for each lane that has such slots
 	 */
 	public List<StuckHandlers.Blockage> blockages() {
-		return this.lanes.blockages();
+		return this.lanes.engines()
+			.stream()
+			.flatMap((engine) -> Stream.ofNullable(engine.stuckHandlers().blockage()))
+			.toList();
 	}
 
 }

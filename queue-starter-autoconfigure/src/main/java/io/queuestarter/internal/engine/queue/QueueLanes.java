@@ -1,7 +1,6 @@
 package io.queuestarter.internal.engine.queue;
 
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -30,8 +29,6 @@ import io.queuestarter.internal.engine.copies.Destination;
 import io.queuestarter.internal.engine.copies.KafkaCopyWriter;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
-import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
-import io.queuestarter.internal.engine.outage.CircuitState;
 import io.queuestarter.internal.engine.queue.limits.Rates;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.engine.queue.settings.LaneSettings;
@@ -41,7 +38,6 @@ import io.queuestarter.internal.engine.room.PartitionUnblocker;
 import io.queuestarter.internal.engine.room.QueuedSurplus;
 import io.queuestarter.internal.engine.settle.Outcomes;
 import io.queuestarter.internal.engine.settle.RecordInterventions;
-import io.queuestarter.internal.engine.settle.StuckHandlers;
 import io.queuestarter.internal.engine.waiting.Refetcher;
 import io.queuestarter.internal.engine.waiting.Routes;
 import io.queuestarter.internal.engine.waiting.SideTopics;
@@ -206,7 +202,8 @@ public final class QueueLanes {
 		return this.admission;
 	}
 
-	Rates rates() {
+	/** The rate limits of all lanes. */
+	public Rates rates() {
 		return this.rates;
 	}
 
@@ -232,7 +229,8 @@ public final class QueueLanes {
 		this.engines.forEach(LaneEngine::close);
 	}
 
-	RecordInterventions interventionsFor(Delivery delivery) {
+	/** Retries, skips or dead-letters a record on request. */
+	public RecordInterventions interventionsFor(Delivery delivery) {
 		// A record of a lane that is not served here has no engine, but can hold up its
 		// partition, too. The first engine handles it.
 		return this.engines.get(Math.max(0, delivery.context().index())).settler().interventions();
@@ -251,27 +249,6 @@ public final class QueueLanes {
 				.deadLetterForCrash(delivery, letters, why);
 		}
 		return letters != null;
-	}
-
-	/** Whether all lanes are in an outage pause. */
-	boolean isPausedByOutage() {
-		return this.engines.stream().allMatch((engine) -> engine.circuits().isPaused());
-	}
-
-	List<CircuitState> circuitStates() {
-		return this.engines.stream().flatMap((engine) -> engine.circuits().states().stream()).toList();
-	}
-
-	List<StuckHandlers.Blockage> blockages() {
-		return this.engines.stream().flatMap((engine) -> Stream.ofNullable(engine.stuckHandlers().blockage())).toList();
-	}
-
-	/** The most serious reason that limits the concurrency of any lane. */
-	LimitReason limitReason() {
-		return this.engines.stream()
-			.map((engine) -> engine.limiters().reason())
-			.max(Comparator.naturalOrder())
-			.orElse(LimitReason.MAX_IN_FLIGHT);
 	}
 
 	int sum(ToIntFunction<LaneEngine> number) {

@@ -110,7 +110,7 @@ final class QueueLifecycle {
 			return QueueState.FAILED;
 		}
 		if (current == null || !current.isRunning()) {
-			return consumers.isEmpty() ? QueueState.STOPPED : QueueState.DRAINING;
+			return (consumers.count() == 0) ? QueueState.STOPPED : QueueState.DRAINING;
 		}
 		if (current.isPauseRequested()) {
 			return QueueState.PAUSED;

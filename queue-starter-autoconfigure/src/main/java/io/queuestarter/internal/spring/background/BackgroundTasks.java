@@ -56,7 +56,7 @@ public final class BackgroundTasks implements AutoCloseable {
 		RecurringTask replaceClients = onDemand("clock", () -> {
 			LOGGER.warn(
 					"The clock of this host was set back. Kafka's clients would do nothing until it has caught up, so the queues replace their clients");
-			queues.all().forEach(Queue::replaceConsumers);
+			queues.all().forEach((queue) -> queue.consumers().retireAll());
 			this.runtime.clusters().replaceClients();
 		});
 		this.pass.every(1, "clock", (visited) -> {

@@ -124,7 +124,7 @@ final class BrokerLoadCheck {
 
 	private Map<Kind, String> problems(Queue queue) {
 		Map<Kind, String> problems = new EnumMap<>(Kind.class);
-		fetchProblem(queue.figures().partitionsPerConsumer(), queue.fetchMinBytes())
+		fetchProblem(queue.consumers().partitionsPerConsumer(), queue.fetchMinBytes())
 			.ifPresent((text) -> problems.put(Kind.FETCH_TOO_WIDE, text));
 		Optional.ofNullable(this.patterns.get(queue.id()))
 			.flatMap(TopicGrowth::problem)

@@ -138,7 +138,9 @@ public final class Reports implements AutoCloseable {
 	public void forEachHandoverTask(Consumer<RecurringTask> listener) {
 		this.queues.forEachPresentAndFuture((queue) -> {
 			if (queue.settings().reportTopicOf(queue.group()) != null) {
-				listener.accept(queue.handovers()
+				listener.accept(queue.consumers()
+					.shared()
+					.handovers()
 					.connect(new ReportedHandovers(() -> reporter(queue), () -> link(queue.cluster()).channel(),
 							() -> link(queue.cluster()).notices()), queue::isClosed));
 			}

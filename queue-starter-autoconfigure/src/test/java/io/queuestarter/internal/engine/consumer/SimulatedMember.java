@@ -74,7 +74,7 @@ final class SimulatedMember {
 	SimulatedMember(String name, Simulation simulation, Past past, Queue queue) {
 		this.simulation = simulation;
 		this.kafka = new SimulatedConsumer(name, simulation, past, this::checkPaused);
-		this.queue = queue.add(this.kafka.proxy(), Readers.NONE, this.signal, OffsetReset.BY_CLIENT);
+		this.queue = queue.consumers().add(this.kafka.proxy(), Readers.NONE, this.signal, OffsetReset.BY_CLIENT);
 		this.consumer = new ConsumerProxyHandler(() -> this.queue).proxy();
 		subscribe();
 	}

@@ -155,7 +155,7 @@ final class SimulatedProcess {
 	void retryConvicted() {
 		for (SimulatedMember member : this.members) {
 			member.convicted()
-				.forEach((delivery) -> this.queue.interventionsFor(delivery).retry(delivery, "An operator"));
+				.forEach((delivery) -> this.queue.lanes().interventionsFor(delivery).retry(delivery, "An operator"));
 		}
 	}
 

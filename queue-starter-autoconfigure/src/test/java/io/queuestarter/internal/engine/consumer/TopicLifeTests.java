@@ -53,7 +53,7 @@ class TopicLifeTests {
 			QueueApp app = trial.start(PROTOCOL + protocol, METADATA_AGE + 1000);
 			hold.awaitArrived(10);
 			trial.awaitCommitted(before - 10);
-			QueueApp.eventually().until(() -> Trial.queue(app).topicIds().isKnown(trial.topic()));
+			QueueApp.eventually().until(() -> Trial.queue(app).consumers().shared().topicIds().isKnown(trial.topic()));
 
 			Broker.deleteTopic(trial.topic());
 			Awaitility.await()
@@ -86,7 +86,7 @@ class TopicLifeTests {
 					"kafka-queue.defaults.dispatch.max-in-flight=60");
 			hold.awaitArrived(50);
 			// The queue must have seen the first topic.
-			QueueApp.eventually().until(() -> Trial.queue(app).topicIds().isKnown(trial.topic()));
+			QueueApp.eventually().until(() -> Trial.queue(app).consumers().shared().topicIds().isKnown(trial.topic()));
 
 			Broker.deleteTopic(trial.topic());
 			createAnew(trial, after);
@@ -167,7 +167,7 @@ class TopicLifeTests {
 					"spring.kafka.consumer.auto-offset-reset=" + reset);
 			trial.send(3, before);
 			trial.awaitAll(before);
-			QueueApp.eventually().until(() -> Trial.queue(app).topicIds().isKnown(trial.topic()));
+			QueueApp.eventually().until(() -> Trial.queue(app).consumers().shared().topicIds().isKnown(trial.topic()));
 
 			Broker.growTopic(trial.topic(), 6);
 			trial.send(6, after);

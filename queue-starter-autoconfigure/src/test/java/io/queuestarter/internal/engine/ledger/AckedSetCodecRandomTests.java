@@ -140,7 +140,10 @@ class AckedSetCodecRandomTests {
 					ledger.appendSettled(offset);
 				}
 				if (records % 500 == 0) {
-					assertThat(this.codec.encode(ledger, ledger.next(), PartitionStamp.NONE, CrashMark.NONE, CopyMark.NONE).truncated()).isFalse();
+					assertThat(
+							this.codec.encode(ledger, ledger.next(), PartitionStamp.NONE, CrashMark.NONE, CopyMark.NONE)
+								.truncated())
+						.isFalse();
 				}
 			}
 		}

@@ -55,8 +55,8 @@ class AckedSetTextTests {
 		assertEncodedAfterAnother(() -> this.codec.encode(WATERMARK, new AckedSet(OffsetRanges.EMPTY, 47)), "05");
 		assertEncodedAfterAnother(() -> this.codec.encode(WATERMARK, new AckedSet(ranges(50, 50), 47),
 				PartitionStamp.NONE, CrashMark.NONE, CopyMark.NONE), "05 00 01");
-		assertEncodedAfterAnother(() -> this.codec.encode(new PartitionLedger<>(1, WATERMARK, ranges(43, 43)), 47, PartitionStamp.NONE, CrashMark.NONE, CopyMark.NONE),
-				"05 02");
+		assertEncodedAfterAnother(() -> this.codec.encode(new PartitionLedger<>(1, WATERMARK, ranges(43, 43)), 47,
+				PartitionStamp.NONE, CrashMark.NONE, CopyMark.NONE), "05 02");
 	}
 
 	/** The 22 ranges take 46 bytes as run lengths. */

@@ -40,7 +40,8 @@ class CrashMarkTests {
 	/** Earlier versions read numbers of up to ten bytes, with or without padding. */
 	@Test
 	void markOfAnOrderlyEndNamesNoOffset() {
-		String text = new AckedSetCodec().encode(0, AckedSet.EMPTY, PartitionStamp.of("trips", 0), EndMark.ORDERLY, CopyMark.NONE)
+		String text = new AckedSetCodec()
+			.encode(0, AckedSet.EMPTY, PartitionStamp.of("trips", 0), EndMark.ORDERLY, CopyMark.NONE)
 			.text();
 
 		assertThat(AckedSetText.read(0, text))

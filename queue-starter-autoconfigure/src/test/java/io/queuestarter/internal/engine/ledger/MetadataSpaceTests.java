@@ -56,7 +56,8 @@ class MetadataSpaceTests {
 		this.codec.limitTo(19);
 
 		assertThat(AckedSetText.read(0, text)).map(AckedSetText::mark).contains(mark);
-		assertThat(this.codec.encode(0, AckedSet.EMPTY, stamp, mark, CopyMark.NONE)).isEqualTo(new AckedSetCodec.Encoded("", false));
+		assertThat(this.codec.encode(0, AckedSet.EMPTY, stamp, mark, CopyMark.NONE))
+			.isEqualTo(new AckedSetCodec.Encoded("", false));
 	}
 
 	@ParameterizedTest

@@ -116,8 +116,8 @@ public final class CombinedConsumer implements InvocationHandler {
 			case "paused" -> union(this.member.paused(), this.reader.paused());
 			case "pause", "resume", "seekToBeginning", "seekToEnd", "endOffsets" ->
 				passToBoth(method, Objects.requireNonNull(args));
-			default ->
-				Consumers.pass((first instanceof TopicPartition partition) ? consumerOf(partition) : this.member, method, args);
+			default -> Consumers.pass((first instanceof TopicPartition partition) ? consumerOf(partition) : this.member,
+					method, args);
 		};
 	}
 

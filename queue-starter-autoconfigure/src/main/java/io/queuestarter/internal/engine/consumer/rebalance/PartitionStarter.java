@@ -163,7 +163,8 @@ public final class PartitionStarter {
 	}
 
 	private boolean begin(Collection<TopicPartition> partitions, Duration leaderTimeout) {
-		Map<TopicPartition, OffsetAndMetadata> found = requestOrPause(partitions, () -> this.consumer.committed(new HashSet<>(partitions), TIMEOUT));
+		Map<TopicPartition, OffsetAndMetadata> found = requestOrPause(partitions,
+				() -> this.consumer.committed(new HashSet<>(partitions), TIMEOUT));
 		Map<TopicPartition, OffsetAndMetadata> committed = (found != null) ? requestOrPause(partitions, () -> {
 			seekByDuration(partitions, found, leaderTimeout);
 			return skipMergedCopies(partitions, found);
@@ -340,7 +341,9 @@ public final class PartitionStarter {
 	 * after a gap.
 	 */
 	public void seekWhereRequired() {
-		this.intake.awaitingSeek().removeIf((id) -> unlessRevoked(id, () -> this.intake.requirePartition(id).reader().seekToNext(this.consumer)));
+		this.intake.awaitingSeek()
+			.removeIf((id) -> unlessRevoked(id,
+					() -> this.intake.requirePartition(id).reader().seekToNext(this.consumer)));
 	}
 
 	/**
@@ -393,9 +396,9 @@ public final class PartitionStarter {
 	}
 
 	/**
-	 * Seeks or pauses, and returns whether that has worked. A failure is only logged: with
-	 * the consumer protocol, Kafka's client may remove a partition at any time on its own
-	 * thread. The rebalance callback follows.
+	 * Seeks or pauses, and returns whether that has worked. A failure is only logged:
+	 * with the consumer protocol, Kafka's client may remove a partition at any time on
+	 * its own thread. The rebalance callback follows.
 	 */
 	private boolean unlessRevoked(TopicPartition partition, Runnable action) {
 		try {
@@ -403,7 +406,8 @@ public final class PartitionStarter {
 			return true;
 		}
 		catch (IllegalStateException ex) {
-			LOGGER.debug("Queue '{}' could not seek in or pause '{}', which is being revoked", this.queue.id(), partition, ex);
+			LOGGER.debug("Queue '{}' could not seek in or pause '{}', which is being revoked", this.queue.id(),
+					partition, ex);
 			return false;
 		}
 	}

@@ -70,10 +70,10 @@ public final class PausedPartitions {
 	}
 
 	/**
-	 * Pauses partitions, and resumes all others. This can fail with the consumer protocol,
-	 * because Kafka's client may remove a partition on its own thread at any time. The
-	 * next call makes up for that, because it compares with what the consumer has actually
-	 * paused.
+	 * Pauses partitions, and resumes all others. This can fail with the consumer
+	 * protocol, because Kafka's client may remove a partition on its own thread at any
+	 * time. The next call makes up for that, because it compares with what the consumer
+	 * has actually paused.
 	 */
 	private void pauseOnly(Set<TopicPartition> partitions) {
 		Set<TopicPartition> paused = this.consumer.paused();

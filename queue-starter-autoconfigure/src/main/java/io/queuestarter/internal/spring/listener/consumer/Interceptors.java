@@ -73,7 +73,7 @@ public final class Interceptors implements RecordFiltering.Interception, AutoClo
 				this.workerInterceptors.add(interceptor);
 			}
 		}
-		queue.setHasByteInterceptors(!this.byteInterceptors.isEmpty());
+		queue.consumers().setHasByteInterceptors(!this.byteInterceptors.isEmpty());
 	}
 
 	private static Collection<?> listOf(@Nullable Object configured) {

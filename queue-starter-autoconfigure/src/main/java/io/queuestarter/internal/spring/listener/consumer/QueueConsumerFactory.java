@@ -209,10 +209,10 @@ public final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[
 			if (!this.hasChosenSession.getAndSet(true)) {
 				session.warnIfOverruled(settings);
 			}
-			this.queue.sessionPolicy(session);
+			this.queue.consumers().sessionPolicy(session);
 			return session::applyTo;
 		}
-		this.queue.sessionPolicy(this.brokerSession);
+		this.queue.consumers().sessionPolicy(this.brokerSession);
 		return UnaryOperator.identity();
 	}
 

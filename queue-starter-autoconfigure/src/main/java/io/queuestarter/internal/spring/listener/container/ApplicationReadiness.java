@@ -52,7 +52,7 @@ public final class ApplicationReadiness {
 	public void ready() {
 		if (!this.isReady) {
 			this.isReady = true;
-			this.queues.all().forEach(Queue::wakeConsumers);
+			this.queues.all().forEach((queue) -> queue.consumers().wakeAll());
 		}
 	}
 

@@ -89,7 +89,7 @@ public class QueueMessageListenerContainer extends ConcurrentMessageListenerCont
 			if (!isRunning()) {
 				enforceProperties();
 				this.queue.lanes().heapShare().divideAmong(getConcurrency());
-				this.queue.awaitApplicationWhile(mustAwaitApplication());
+				this.queue.consumers().awaitApplicationWhile(mustAwaitApplication());
 				this.queue.starting();
 			}
 			super.doStart();
@@ -158,7 +158,7 @@ public class QueueMessageListenerContainer extends ConcurrentMessageListenerCont
 	 */
 	private void enforceProperties() {
 		ContainerProperties properties = getContainerProperties();
-		this.queue.setHasRebalanceListener(properties.getConsumerRebalanceListener() != null);
+		this.queue.consumers().setHasRebalanceListener(properties.getConsumerRebalanceListener() != null);
 		properties.setMessageListener(this.listener);
 		properties.setAckMode(AckMode.MANUAL);
 		properties.setAsyncAcks(false);

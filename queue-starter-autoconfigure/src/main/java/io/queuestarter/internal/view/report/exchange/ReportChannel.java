@@ -141,7 +141,7 @@ public final class ReportChannel {
 		List<Reporter> due = all.stream()
 			.filter((reporter) -> isReadyToWrite(usableTopicOf(reporter)) && reporter.isDue(now, current))
 			.toList();
-		read(due.stream().filter((reporter) -> reporter.queue().rates().isDivided()).toList(), Kind.STATUS);
+		read(due.stream().filter((reporter) -> reporter.queue().lanes().rates().isDivided()).toList(), Kind.STATUS);
 		List<Runnable> sends = new ArrayList<>();
 		for (Reporter reporter : due) {
 			reporter.exchangeRates();
@@ -234,7 +234,7 @@ public final class ReportChannel {
 			}
 			topic.measureSkew(sentNanos, written.timestamp());
 			reporter.written(key);
-			reporter.queue().rates().reported();
+			reporter.queue().lanes().rates().reported();
 			// A topic that was created again has lost the reports on ended jobs.
 			if (written.partition() == Kind.STATUS.partition && topic.wasRecreated(written.offset())) {
 				this.reportersByQueue.values().forEach(Reporter::failed);

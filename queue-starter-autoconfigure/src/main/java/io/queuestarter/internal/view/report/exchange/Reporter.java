@@ -220,7 +220,8 @@ public final class Reporter {
 	 */
 	void exchangeRates() {
 		List<Report> others = this.receivedReports.reports().stream().filter(Report::isFresh).toList();
-		this.rates = this.queue.rates()
+		this.rates = this.queue.lanes()
+			.rates()
 			.exchange(this.instance.run(),
 					(lane) -> others.stream()
 						.flatMap((report) -> Stream.ofNullable(report.status().rates().get(lane))

@@ -71,7 +71,7 @@ public final class Sampler {
 						(counts.failed() - before.failed()) / seconds,
 						(counts.deadLettered() - before.deadLettered()) / seconds,
 						views.stream().mapToLong((view) -> view.unfinished() - view.early()).sum(),
-						waitingSeconds(views, now), this.queue.figures().partOfGroup(), List.of());
+						waitingSeconds(views, now), this.queue.consumers().share(), List.of());
 	}
 
 	/**

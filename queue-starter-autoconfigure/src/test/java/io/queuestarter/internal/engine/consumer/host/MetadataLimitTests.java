@@ -124,7 +124,9 @@ class MetadataLimitTests {
 		this.allowed = allowed;
 		OffsetRanges.Builder settled = new OffsetRanges.Builder();
 		LongStream.range(0, 10_000).forEach((number) -> settled.add(101 + 2 * number, 101 + 2 * number));
-		String text = new AckedSetCodec().encode(100, new AckedSet(settled.build(), 0), STAMP, MARKS.get(3), CopyMark.NONE).text();
+		String text = new AckedSetCodec()
+			.encode(100, new AckedSet(settled.build(), 0), STAMP, MARKS.get(3), CopyMark.NONE)
+			.text();
 		Consumer<?, ?> consumer = mock(Consumer.class);
 		willAnswer((call) -> {
 			call.<Map<TopicPartition, OffsetAndMetadata>>getArgument(0).values().forEach(this::send);

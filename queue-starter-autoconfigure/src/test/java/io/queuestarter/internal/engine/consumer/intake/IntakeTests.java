@@ -551,7 +551,9 @@ class IntakeTests {
 		assertThat(ledger(intake, P0).watermark()).isEqualTo(far);
 		OffsetRanges settled = ledger(intake, P0).settledAboveWatermark();
 		assertThat(settled).isEqualTo(ranges(far + 1, farther + 5));
-		String text = new AckedSetCodec().encode(ledger(intake, P0), 0, PartitionStamp.NONE, CrashMark.NONE, CopyMark.NONE).text();
+		String text = new AckedSetCodec()
+			.encode(ledger(intake, P0), 0, PartitionStamp.NONE, CrashMark.NONE, CopyMark.NONE)
+			.text();
 		assertThat(AckedSetCodec.decode(far, text)).contains(new AckedSet(settled, far));
 
 		fixture.settle(held);
