@@ -808,6 +808,7 @@ components:
         running: { type: boolean, x-right: read, description: "Whether it continues; if it is neither running nor done, it was only partly carried out" }
         keys: { type: integer, x-right: read, description: "Number of keys in its plan" }
         finishedKeys: { type: integer, x-right: read, description: "How many of them have no covered record left" }
+        advice: { type: [string, 'null'], x-right: read, description: "Why it waits or was only partly carried out, and what to do" }
     TenantList:
       description: The largest tenants of a queue
       x-java: QueuesEndpoint.TenantList

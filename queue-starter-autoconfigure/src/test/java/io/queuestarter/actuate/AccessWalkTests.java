@@ -136,6 +136,8 @@ class AccessWalkTests {
 		changes.add(command("skip-key", "planId", planId("skip-key", 3)));
 		changes.add(command("dead-letter-key", "planId", planId("dead-letter-key", 4)));
 		changes.add(command("cancel-key", "target", record(4) + "-5"));
+		changes.add(command("skip-failing-keys", "planId", planId("action", "skip-failing-keys")));
+		changes.add(command("cancel-key", "target", "failing-keys"));
 		Stream.of("skip-failing-keys", "dead-letter-failing-keys", "retry-all", "end-search", "pause", "resume")
 			.forEach((action) -> changes.add(command(action)));
 		changes.add(post(QUEUE + "/rate", "value", "5", "reason", "INC-7"));
@@ -303,7 +305,11 @@ class AccessWalkTests {
 	}
 
 	private String planId(String action, int offset) {
-		JsonNode answer = jmx("queues", "act", "action", action, "target", record(offset));
+		return planId("action", action, "target", record(offset));
+	}
+
+	private String planId(String... parameters) {
+		JsonNode answer = jmx("queues", "act", parameters);
 		assertThat(answer.findValue("planId")).as("%s", answer).isNotNull();
 		return answer.findValue("planId").asString();
 	}

@@ -19,7 +19,9 @@ import io.queuestarter.internal.actuate.answer.KeyPlan;
 import io.queuestarter.internal.actuate.command.KeyActions;
 import io.queuestarter.internal.actuate.command.QueueAudit;
 import io.queuestarter.internal.actuate.command.QueueCommands;
+import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.control.commands.KeyCommand;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -104,7 +106,10 @@ class FailingKeysActionTests {
 		}
 		this.world.run(120_000);
 
-		assertThat(progress()).isEqualTo(new KeyAction("failing-keys", false, "ann", "INC-7", false, false, 4, 2));
+		String advice = progress().advice();
+		assertThat(advice).contains("remaining records run", "repeat the action with a new plan");
+		assertThat(progress())
+			.isEqualTo(new KeyAction("failing-keys", false, "ann", "INC-7", false, false, 4, 2, advice));
 		assertThat(execute(DEAD_LETTER, plan).getStatus()).isEqualTo(404);
 	}
 
@@ -122,6 +127,95 @@ class FailingKeysActionTests {
 
 		assertThat(this.failing).anyMatch((trip) -> trip.successes == 1)
 			.allMatch((trip) -> (trip.letter != null) != (trip.successes == 1));
+	}
+
+	@Tag("slow")
+	@Test
+	void secondActionTakesOverIfKeysThatWereUnreadStopThePartitionAgain() {
+		this.world = new Setup().with("ordering", "key").withReports().on(1, 1).start();
+		this.world.isWatched = false;
+		this.world.run(5_000);
+		List<Trip> all = this.world.send(70_000, (trip, number) -> {
+			trip.isPoison = number % 2 == 0;
+			trip.key = trip.isPoison ? "closed-" + (number / 2 % ((number < 30_000) ? 120 : 240)) : "open-" + number;
+		});
+		this.world.run(40_000);
+		KeyPlan first = plan(SKIP);
+		KeyPlan outdated = plan(SKIP);
+		assertThat(first.keys()).isEqualTo(120);
+		execute(SKIP, first);
+		this.world.run(40_000);
+		assertThat(progress().running()).isTrue();
+		assertThat(progress().advice()).contains("Repeat the action");
+		assertThat(execute(SKIP, outdated).getStatus()).isEqualTo(409);
+
+		KeyPlan second = plan(SKIP);
+		execute(SKIP, second);
+		this.world.runUntil(60_000, () -> progress().done());
+		this.world.run(15_000);
+
+		assertThat(second.keys()).isEqualTo(240);
+		assertThat(progress().done()).isTrue();
+		assertThat(this.world.kafka.lag()).isZero();
+		assertThat(all.stream().filter((trip) -> trip.isPoison && !trip.starts.isEmpty())).hasSize(240);
+	}
+
+	@Test
+	void secondActionDoesNotReviveOneThatWasCancelledAfterItsPlan() {
+		start(2, 4_000, false);
+		execute(DEAD_LETTER, plan(DEAD_LETTER));
+		KeyPlan second = plan(DEAD_LETTER);
+		this.world.operator.pause("");
+		act("cancel-key", "failing-keys", null);
+		this.world.run(5_000);
+		int letters = this.world.kafka.records("trips-dlq").size();
+
+		execute(DEAD_LETTER, second);
+		this.world.run(20_000);
+
+		assertThat(second.keys()).isEqualTo(2);
+		assertThat(this.world.kafka.records("trips-dlq")).hasSize(letters);
+	}
+
+	@Tag("slow")
+	@Test
+	void actionOnOneKeySaysWhyItWaitsAndEndsAfterTheActionOnAll() {
+		start(1_000, 60_000, false);
+		KeyCommand single = this.world.operator.endKey(true,
+				this.failing.stream().filter((trip) -> trip.key.equals("closed-0")).toList());
+		this.world.run(30_000);
+		Instance instance = this.world.instances.get(0);
+		KeyAction waiting = KeyAction.of(instance.commands.keyCommands().inForce().get(0),
+				instance.reports.of(instance.queue));
+		assertThat(waiting.target()).isEqualTo(single.range());
+		assertThat(waiting.advice()).contains("not read yet", SKIP);
+
+		execute(SKIP, plan(SKIP));
+		this.world.run(45_000);
+
+		assertThat(instance.commands.keyCommands().inForce()).isEmpty();
+		assertThat(this.failing.stream().skip(1_000)).allMatch((trip) -> trip.starts.isEmpty());
+		assertThat(this.world.kafka.lag()).isZero();
+	}
+
+	@Test
+	void findingOfAPauseForFailingKeysNamesAnActionThatEndsThem() {
+		this.world = new Setup().with("ordering", "key").with("retry.max-attempts", 3).withReports().on(1, 1).start();
+		this.world.isWatched = false;
+		this.failing = this.world.send(36, (trip, number) -> {
+			trip.key = "closed-" + number % 12;
+			trip.isPoison = true;
+		});
+		this.world.run(30_000);
+		Instance instance = this.world.instances.get(0);
+		assertThat(instance.reports.of(instance.queue).fresh().get(0).status().findings())
+			.anyMatch((finding) -> finding.kind() == Finding.Kind.KEYS_FAILING
+					&& finding.text().endsWith(DEAD_LETTER + " or " + SKIP));
+
+		execute(DEAD_LETTER, plan(DEAD_LETTER));
+		this.world.finish(30_000);
+
+		assertThat(this.failing).allMatch((trip) -> trip.letter != null);
 	}
 
 	@Test

@@ -1,10 +1,15 @@
 package io.queuestarter.pairwise;
 
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -13,12 +18,16 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.control.commands.Commands;
+import io.queuestarter.internal.control.commands.FailingKeysCommand;
 import io.queuestarter.internal.control.commands.KeyCommand;
 import io.queuestarter.internal.control.commands.KeyCommands;
 import io.queuestarter.internal.control.commands.OneTimeCommands;
+import io.queuestarter.internal.engine.admission.KeyOutcome;
 import io.queuestarter.internal.engine.delivery.Delivery;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatException;
 
 /**
  * An operator skips or dead-letters all records of a key. Its first record always fails,
@@ -229,6 +238,39 @@ class KeyCommandTests {
 		assertThat(owner().commands.keyCommands().inForce()).isEmpty();
 		assertThat(healthy).allMatch((trip) -> trip.successes > 0);
 		assertThat(this.account).allMatch((trip) -> trip.starts.isEmpty() && (trip.letter == null) == skips);
+	}
+
+	@Test
+	void commandOutlastsAnyWaitForItsRecords() {
+		start("plain");
+		KeyCommand command = this.world.operator.endKey(false, this.account);
+		this.world.operator.resume(command.target());
+
+		this.world.operator.give(command.command(this.world.now().minus(Duration.ofDays(30)), "ann", "INC-7"));
+		this.world.finish(60_000);
+
+		assertThat(this.account).allMatch((trip) -> trip.letter != null);
+	}
+
+	@Test
+	void commandsForSingleKeysLeaveRoomForTheActionOnAllKeys() {
+		this.world = ordered().on(1, 1).start();
+		this.world.run(5_000);
+		Commands commands = this.world.instances.get(0).commands;
+		Instant now = this.world.now();
+		String text = "a text that is too long to be stored in full";
+		assertThatException().isThrownBy(() -> IntStream.range(0, 200)
+			.forEach((key) -> commands
+				.give(new KeyCommand(KeyOutcome.SKIP, new TopicPartition("trips", 0), key, 999, 999, 1, 1).command(now,
+						text, key + text))))
+			.withMessageContaining("Too many commands");
+
+		commands.give(new FailingKeysCommand(KeyOutcome.DEAD_LETTER, now.toEpochMilli(), 1_000, Map.of()).command(now,
+				text, text));
+		commands.give(new Command(Command.Action.DEAD_LETTER_KEY, FailingKeysCommand.PLAN, now, now.plusSeconds(60),
+				text, ""));
+
+		assertThat(commands.keyCommands().onFailingKeys()).isNotNull();
 	}
 
 	private static Setup ordered() {

@@ -46,8 +46,7 @@ function progressOf({ target, skips, by, reason, running, keys: planned, finishe
   }
   const share = `${number(finishedKeys)} of ${some(planned, 'failing key')}`;
   return running ? h('p', {}, `${share} have been ${ended} so far, by ${by}: ${reason}`)
-    : [h('p', { className: 'bad' }, `Only ${share} are known to be ${ended}, by ${by}: ${reason}`),
-      h('p', {}, 'The others have moved to another instance, or their offsets were reset, so their remaining records run. If they fail again, repeat the action.')];
+    : h('p', { className: 'bad' }, `Only ${share} are known to be ${ended}, by ${by}: ${reason}`);
 }
 
 /**
@@ -55,7 +54,7 @@ function progressOf({ target, skips, by, reason, running, keys: planned, finishe
  * @param {KeyList} found
  */
 const actionsOf = (id, { actions }) => actions.filter(({ done }) => !done)
-  .map((action) => h('div', { className: 'panel' }, progressOf(action), cancelKey(id, action.target, action.running)));
+  .map((action) => h('div', { className: 'panel' }, progressOf(action), action.advice && h('p', {}, action.advice), cancelKey(id, action.target, action.running)));
 
 /**
  * @param {string} id

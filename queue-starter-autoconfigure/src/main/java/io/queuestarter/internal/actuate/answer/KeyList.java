@@ -119,9 +119,11 @@ public record KeyList(List<KeyDetail> keys, int failing, long behindFailing, int
 	 * partly carried out
 	 * @param keys number of keys in its plan
 	 * @param finishedKeys how many of them have no covered record left
+	 * @param advice why it waits or was only partly carried out, and what to do; or
+	 * {@code null}
 	 */
 	public record KeyAction(String target, boolean skips, String by, String reason, boolean done, boolean running,
-			int keys, int finishedKeys) {
+			int keys, int finishedKeys, @Nullable String advice) {
 
 		/** The target of the action on all failing keys. */
 		public static final String FAILING_KEYS = "failing-keys";
@@ -129,11 +131,23 @@ public record KeyList(List<KeyDetail> keys, int failing, long behindFailing, int
 		/** Time in which each instance reports on a new command. */
 		private static final Duration REPORTED_WITHIN = Duration.ofSeconds(15);
 
-		static KeyAction of(Command stored, Group group) {
+		private static final String UNREAD = "Some of its records are not read yet, and it stays in force until they are. "
+				+ "If other failing keys stop the partition, fix their cause, or use the action dead-letter-failing-keys or skip-failing-keys.";
+
+		private static final String MORE_KEYS = "If it makes no progress, keys that have failed since the plan may stop a partition. "
+				+ "Repeat the action with a new plan, which includes the unfinished keys.";
+
+		private static final String PARTLY_DONE = "The other keys have moved to another instance, or their offsets were reset, "
+				+ "so their remaining records run. If they fail again, repeat the action with a new plan. "
+				+ "The action cancel-key removes this notice.";
+
+		public static KeyAction of(Command stored, Group group) {
 			KeyCommand command = KeyCommand.required(stored);
 			boolean isDone = group.results(stored).contains(KeyCommands.DONE);
+			Group.Owned owner = group.partitions().get(command.partition().toString());
+			boolean isUnread = !isDone && owner != null && !owner.status().isPolled(command.lastOffset());
 			return new KeyAction(command.range(), command.outcome() == KeyOutcome.SKIP, stored.by(), stored.reason(),
-					isDone, !isDone, 1, isDone ? 1 : 0);
+					isDone, !isDone, 1, isDone ? 1 : 0, isUnread ? UNREAD : null);
 		}
 
 		/** An instance reports its part while it works, and stores it at the end. */
@@ -149,8 +163,10 @@ public record KeyList(List<KeyDetail> keys, int failing, long behindFailing, int
 			boolean isDone = finished >= command.keys();
 			boolean isRunning = parts.size() > command.finished().size()
 					|| now.isBefore(stored.since().plus(REPORTED_WITHIN));
+			boolean othersFail = group.fresh().stream().anyMatch((report) -> report.status().keys().failing() > 0);
+			String advice = isDone ? null : !isRunning ? PARTLY_DONE : othersFail ? MORE_KEYS : null;
 			return new KeyAction(FAILING_KEYS, command.outcome() == KeyOutcome.SKIP, stored.by(), stored.reason(),
-					isDone, !isDone && isRunning, command.keys(), finished);
+					isDone, !isDone && isRunning, command.keys(), finished, advice);
 		}
 
 	}

@@ -3,6 +3,7 @@ package io.queuestarter.internal.actuate.command;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
 
 import org.jspecify.annotations.Nullable;
@@ -47,15 +48,19 @@ record FailingKeyActions(QueueAudit audit, Reports reports) {
 		Commands commands = QueueControl.of(queue).commands();
 		commands.refresh();
 		KeyAction other = stored(queue, this.reports.of(queue));
-		if (other != null && other.running()) {
-			return Problem
-				.of("queue/key-action-running", "Another action is running", 409,
-						"An action on all failing keys is running, by " + other.by() + "; nothing was done.",
-						"Wait until that ends, or stop it with the action cancel-key.")
-				.response();
+		if (other != null && other.running() && other.skips() != (outcome == KeyOutcome.SKIP)) {
+			return isRunning(other.by(), "Send " + (other.skips() ? SKIP : DEAD_LETTER)
+					+ " to add further keys to it, wait until it ends, or stop it with the action cancel-key.");
 		}
 		return StringUtils.hasText(planId) ? start(queue, outcome, planId, request, answer)
 				: plan(queue, outcome, request.by(), answer);
+	}
+
+	private static WebEndpointResponse<?> isRunning(String by, String remedy) {
+		return Problem
+			.of("queue/key-action-running", "Another action is running", 409,
+					"An action on all failing keys is running, by " + by + "; nothing was done.", remedy)
+			.response();
 	}
 
 	/** All instances must answer, because a late one would add keys that nobody saw. */
@@ -108,6 +113,10 @@ record FailingKeyActions(QueueAudit audit, Reports reports) {
 		if (plan.keys() <= 0 || (executed != null && executed.planMillis() == planMillis)) {
 			return KeyActions.unknownPlan("The plan has no keys, or was executed already.");
 		}
+		if (last != null && last.since().toEpochMilli() > planMillis
+				&& KeyAction.ofFailingKeys(last, this.reports.of(queue), now).running()) {
+			return isRunning(last.by(), "It began after this plan. Make a new plan, which includes its keys.");
+		}
 		QueueCommands.audited(() -> commands.give(stored),
 				() -> this.audit.publishKeyAction("QUEUE_KEY_" + stored.action().past(), queue.id(), plan, stored));
 		Group group = this.reports.await(queue, (current) -> {
@@ -121,8 +130,9 @@ record FailingKeyActions(QueueAudit audit, Reports reports) {
 		}
 		boolean isDone = action.done();
 		String detail = isDone ? "All keys of the plan are finished." : progressOf(action) + " queues/" + queue.id()
-				+ "/keys shows under 'actions' whether the others follow.";
-		return new WebEndpointResponse<>(answer.apply(new CommandResult(isDone, detail, plan)), isDone ? 200 : 202);
+				+ "/keys shows under 'actions' whether the others follow. " + Objects.toString(action.advice(), "");
+		return new WebEndpointResponse<>(answer.apply(new CommandResult(isDone, detail.strip(), plan)),
+				isDone ? 200 : 202);
 	}
 
 	/** Also removes an action that was only partly carried out from the list. */

@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -64,7 +65,7 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 	public static final List<String> NAMES = List.of(SKIP, DEAD_LETTER, FailingKeyActions.SKIP,
 			FailingKeyActions.DEAD_LETTER, CANCEL);
 
-	/** More could fill the store, so that it has no room for the action on all keys. */
+	/** More could fill the store, and each makes a new instance read a record. */
 	private static final int MAX_IN_FORCE = 200;
 
 	/**
@@ -270,10 +271,12 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 		List<Integer> results = group.results(stored);
 		boolean isDone = results.contains(KeyCommands.DONE);
 		String detail = isDone ? "The owner of the partition has carried it out." : results.contains(KeyCommands.BEGUN)
-				? "The owner of the partition has begun, and continues."
+				? ("The owner of the partition has begun, and continues. "
+						+ Objects.toString(KeyAction.of(stored, group).advice(), ""))
+					.strip()
 				: (results.isEmpty() && !isInForce(queue, stored)) ? "It was cancelled before it had finished."
 						: results.isEmpty()
-								? "It is stored for a day, for the owner of the partition. "
+								? "It is stored for the owner of the partition. "
 										+ GroupCommands.explainMissingAnswer(group)
 								: "Nothing is done, because the last record of the plan is no longer in the topic.";
 		return new WebEndpointResponse<>(answer.apply(new CommandResult(isDone, detail, plan)), isDone ? 200 : 202);

@@ -85,6 +85,9 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 	/** Up to this many commands for single keys keep the form that all versions read. */
 	private static final int MAX_UNPACKED_KEYS = 12;
 
+	/** Characters that the action on all failing keys, or its plan, takes at most. */
+	private static final int FAILING_KEYS_LENGTH = 220;
+
 	private static final String ELLIPSIS = "...";
 
 	/**
@@ -191,7 +194,8 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 	/**
 	 * Formats the metadata for a commit.
 	 * @param reservesPause whether to pad it, so that a broker that accepts this text
-	 * also accepts it with a pause of the whole queue
+	 * also accepts it with a pause of the whole queue, and with the action on all failing
+	 * keys
 	 */
 	String text(boolean reservesPause) {
 		String changes = this.writers.entrySet()
@@ -199,12 +203,18 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 			.map((writer) -> writer.getKey() + "-" + Long.toString(writer.getValue(), Character.MAX_RADIX))
 			.collect(Collectors.joining("."));
 		int padding = reservesPause ? PAUSE_LENGTH + WRITER_LENGTH * Math.max(0, MAX_WRITERS - this.writers.size()) : 0;
+		List<Command> ofKeys = this.commands.stream().filter(PackedKeyCommands::canHold).toList();
+		if (reservesPause && !ofKeys.isEmpty()) {
+			// Commands for single keys may wait until that action frees their partition.
+			padding += FAILING_KEYS_LENGTH * (int) Stream.of(FailingKeysCommand.TARGET, FailingKeysCommand.PLAN)
+				.filter((target) -> this.commands.stream().map(Command::target).noneMatch(target::equals))
+				.count();
+		}
 		List<Command> lines = new ArrayList<>();
 		lines.add(headingLine(VERSION, Objects.requireNonNull(this.queue), changes));
 		if (this.source != null) {
 			lines.add(headingLine(SOURCE, this.source.topic(), this.source.identity() + " ".repeat(padding)));
 		}
-		List<Command> ofKeys = this.commands.stream().filter(PackedKeyCommands::canHold).toList();
 		List<Command> packed = (ofKeys.size() > MAX_UNPACKED_KEYS) ? ofKeys : List.of();
 		lines.addAll(this.commands);
 		lines.removeAll(packed);

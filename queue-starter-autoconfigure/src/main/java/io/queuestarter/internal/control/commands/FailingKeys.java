@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -32,8 +33,9 @@ import io.queuestarter.internal.engine.queue.Queue;
  * This instance's part of an action on all failing keys (ADR 19). When an operator asks
  * for a plan, it remembers the keys that fail here, and the ends of their partitions. A
  * {@link FailingKeysCommand} then covers exactly those. The keys are not stored, so
- * another owner leaves them alone. <em>Thread-safe</em>; one thread calls
- * {@link #proceed}.
+ * another owner leaves them alone. A plan also takes over the unfinished keys of a
+ * running action, because that may wait for keys that have failed since.
+ * <em>Thread-safe</em>; one thread calls {@link #proceed}.
  */
 final class FailingKeys {
 
@@ -70,7 +72,7 @@ final class FailingKeys {
 	boolean follow(List<Command> inForce, Set<TopicPartition> reset, Instant now) {
 		Plan askedBefore = this.asked;
 		Part before = this.part;
-		Plan plan = null;
+		Command request = null;
 		Part next = null;
 		for (Command stored : inForce) {
 			FailingKeysCommand command = FailingKeysCommand.of(stored);
@@ -78,9 +80,10 @@ final class FailingKeys {
 				next = (before != null && before.stored.isSame(stored)) ? before : begin(stored, command);
 			}
 			else if (stored.target().equals(FailingKeysCommand.PLAN)) {
-				plan = this.plans.computeIfAbsent(stored.since().toEpochMilli(), (millis) -> plan(stored));
+				request = stored;
 			}
 		}
+		Plan plan = (request != null) ? planFor(request, next) : null;
 		this.plans.keySet()
 			.removeIf((millis) -> millis < now.minus(PLANS_KEPT_FOR).toEpochMilli()
 					|| this.plans.keySet().stream().filter((other) -> other > millis).count() >= MAX_PLANS);
@@ -91,23 +94,27 @@ final class FailingKeys {
 		return plan != askedBefore || next != before;
 	}
 
-	private Plan plan(Command request) {
+	private Plan planFor(Command request, @Nullable Part running) {
+		return this.plans.computeIfAbsent(request.since().toEpochMilli(), (millis) -> new Plan(request,
+				failingKeys(request), (running != null) ? List.copyOf(running.open) : List.of()));
+	}
+
+	private List<Key> failingKeys(Command request) {
 		boolean needsLetters = request.action().keyOutcome() == KeyOutcome.DEAD_LETTER;
-		return new Plan(request,
-				this.queue.records()
-					.stream()
-					.flatMap((records) -> records.failingKeys().stream())
-					.filter((first) -> !needsLetters || this.queue.admission().deadLetterOf(first) != null)
-					.map((first) -> new Key(first.source(), Objects.requireNonNull(first.orderKey()),
-							first.context().lane(), first.offset()))
-					.toList());
+		return this.queue.records()
+			.stream()
+			.flatMap((records) -> records.failingKeys().stream())
+			.filter((first) -> !needsLetters || this.queue.admission().deadLetterOf(first) != null)
+			.map((first) -> new Key(first.source(), Objects.requireNonNull(first.orderKey()), first.context().lane(),
+					first.offset()))
+			.toList();
 	}
 
 	/** A plan that was never counted is not executed. */
 	private @Nullable Part begin(Command stored, FailingKeysCommand command) {
 		Plan plan = this.plans.remove(command.planMillis());
 		Ends ends = (plan != null) ? plan.ends : null;
-		if (plan == null || ends == null || plan.keys.isEmpty()) {
+		if (plan == null || ends == null || plan.size() == 0) {
 			return null;
 		}
 		String why = Text.oneLine(
@@ -115,6 +122,16 @@ final class FailingKeys {
 		OperatorAction action = new OperatorAction(stored.since(), stored.by(), stored.reason(), null, null);
 		Part begun = new Part(stored, plan,
 				Integer.toUnsignedString(this.queue.randomness().generator().nextInt(), Character.MAX_RADIX));
+		// What was cancelled or reset since the plan stays so.
+		Set<KeyDirective> inForce = directives().collect(Collectors.toSet());
+		for (KeyEnding ending : plan.takenOver) {
+			if (inForce.contains(ending.directive())) {
+				begun.endings.add(ending);
+			}
+			else if (ending.state() == KeyEnding.State.DONE) {
+				begun.spared++;
+			}
+		}
 		Map<TopicPartition, List<Key>> byPartition = plan.keys.stream()
 			.collect(Collectors.groupingBy(Key::partition, LinkedHashMap::new, Collectors.toList()));
 		byPartition.forEach((partition, keys) -> {
@@ -154,7 +171,7 @@ final class FailingKeys {
 	void addResults(Map<String, Integer> results) {
 		Plan plan = this.asked;
 		if (plan != null && plan.ends != null) {
-			results.put(plan.request.id(), plan.keys.size());
+			results.put(plan.request.id(), plan.size());
 		}
 		Part current = this.part;
 		if (current != null) {
@@ -216,7 +233,7 @@ final class FailingKeys {
 			ended.isOver = true;
 			ended.open.clear();
 			LOGGER.warn("Queue '{}' has finished {} of the {} failing keys that this instance had", this.queue.id(),
-					ended.finished, ended.plan.keys.size());
+					ended.finished, ended.plan.size());
 		}
 		this.commands.amend(ended.stored, (stored) -> {
 			FailingKeysCommand command = Objects.requireNonNull(FailingKeysCommand.of(stored));
@@ -239,14 +256,22 @@ final class FailingKeys {
 
 		private final List<Key> keys;
 
+		/** The unfinished keys of the action that was running. */
+		private final List<KeyEnding> takenOver;
+
 		private final Set<TopicPartition> reset = ConcurrentHashMap.newKeySet();
 
 		/** Volatile; null until the broker has answered. */
 		private volatile @Nullable Ends ends;
 
-		Plan(Command request, List<Key> keys) {
+		Plan(Command request, List<Key> keys, List<KeyEnding> takenOver) {
 			this.request = request;
 			this.keys = keys;
+			this.takenOver = takenOver;
+		}
+
+		int size() {
+			return this.keys.size() + this.takenOver.size();
 		}
 
 	}
@@ -262,7 +287,7 @@ final class FailingKeys {
 
 		private final List<KeyEnding> endings = new ArrayList<>();
 
-		private final List<KeyEnding> open = new ArrayList<>();
+		private final List<KeyEnding> open = new CopyOnWriteArrayList<>();
 
 		/** Number of keys whose failing record had ended before the command came. */
 		private int spared;

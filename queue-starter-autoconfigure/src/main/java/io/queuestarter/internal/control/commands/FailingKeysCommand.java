@@ -53,7 +53,7 @@ public record FailingKeysCommand(KeyOutcome outcome, long planMillis, int keys, 
 	}
 
 	public Command command(Instant since, String by, String reason) {
-		return command(since, since.plus(KeyCommand.LIFETIME), by, reason);
+		return command(since, null, by, reason);
 	}
 
 	private Command command(Instant since, @Nullable Instant until, String by, String reason) {
@@ -67,7 +67,7 @@ public record FailingKeysCommand(KeyOutcome outcome, long planMillis, int keys, 
 
 	/**
 	 * Adds the part of an instance to the stored command. Unless all keys are finished,
-	 * it stays for its whole lifetime, so that operators see that.
+	 * it stays until an operator removes or replaces it, so that nobody misses that.
 	 */
 	Command withPart(Command stored, String name, int count, Instant now) {
 		Map<String, Integer> parts = new TreeMap<>(this.finished);

@@ -28,11 +28,6 @@ import io.queuestarter.internal.engine.admission.KeyOutcome;
 public record KeyCommand(KeyOutcome outcome, TopicPartition partition, long firstOffset, long lastOffset,
 		long sampleOffset, long sampleTimestamp, long latestMillis) {
 
-	/**
-	 * Enough to dead-letter millions of records. The owner removes it when it is done.
-	 */
-	static final Duration LIFETIME = Duration.ofDays(1);
-
 	private static final Pattern TEXT = Pattern.compile(
 			"/key/([\\w.-]+)-(\\d{1,9})@(\\d{1,18})-(\\d{1,18})/(skip|dead-letter)_(\\d{1,18})_(-?\\d{1,19})_(\\d{1,19})");
 
@@ -85,9 +80,13 @@ public record KeyCommand(KeyOutcome outcome, TopicPartition partition, long firs
 		return this.sampleOffset + "_" + this.sampleTimestamp + "_" + this.latestMillis;
 	}
 
+	/**
+	 * It never expires, because its records may stay unread for any time, and would then
+	 * run. The owner removes it when it is done.
+	 */
 	public Command command(Instant now, String by, String reason) {
 		Instant since = now.truncatedTo(ChronoUnit.MILLIS);
-		return new Command(Command.Action.of(this.outcome), target(), since, since.plus(LIFETIME), by, reason, value());
+		return new Command(Command.Action.of(this.outcome), target(), since, null, by, reason, value());
 	}
 
 	/**

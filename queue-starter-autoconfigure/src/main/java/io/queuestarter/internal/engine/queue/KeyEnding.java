@@ -27,7 +27,8 @@ public final class KeyEnding {
 	/** The records that end next. */
 	private final Deque<Delivery> next = new ArrayDeque<>();
 
-	private State state = State.ELSEWHERE;
+	/** Volatile; other threads ask whether it is done. */
+	private volatile State state = State.ELSEWHERE;
 
 	private long progressNanos;
 
