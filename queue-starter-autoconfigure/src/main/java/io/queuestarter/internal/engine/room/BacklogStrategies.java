@@ -18,6 +18,7 @@ import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.Progress;
+import io.queuestarter.internal.engine.waiting.Refetcher;
 
 /**
  * Chooses the {@link BacklogStrategy} of each partition that one consumer reads, from the
@@ -29,7 +30,13 @@ public final class BacklogStrategies {
 
 	private final Deferring deferring;
 
-	private final Choice choice;
+	private final BacklogStrategy ofSource;
+
+	/** That of side and schedule partitions. */
+	private final BacklogStrategy ofCopies;
+
+	/** Null unless records wait for earlier ones. */
+	private final @Nullable OrderedBacklogs ordered;
 
 	/** The deferred keys of each source partition. Other threads read this map. */
 	private final Map<TopicPartition, BacklogStrategy> sources = new ConcurrentHashMap<>();
@@ -37,32 +44,34 @@ public final class BacklogStrategies {
 	/** Creates strategies that make no room. */
 	public BacklogStrategies(Deferring deferring) {
 		this.deferring = deferring;
-		this.choice = new Choice(BacklogStrategy.NONE, BacklogStrategy.NONE, null);
+		this.ofSource = BacklogStrategy.NONE;
+		this.ofCopies = BacklogStrategy.NONE;
+		this.ordered = null;
 	}
 
-	BacklogStrategies(Settings settings, List<Lane> lanes, Blockers blockers, RefetchSelector.Factory selectors,
-			long nowNanos) {
+	BacklogStrategies(Settings settings, List<Lane> lanes, Blockers blockers, Refetcher refetcher, QueuedSurplus surplus) {
 		this.deferring = settings.deferring();
-		this.choice = switch (settings.ordering()) {
-			case UNORDERED -> new Choice(
-					settings.readsLetters() ? new FailedLetters(blockers, selectors.ofLetters())
-							: new MoveAside(blockers),
-					new SidePartition(blockers, selectors.ofCopies(), new CommitMetadataDefragmenter(lanes)), null);
-			case KEY, PARTITION ->
-				new Choice(new StayInLog(blockers, selectors.ofOrderedSource(), lanes.size() > 1, this.sources),
-						new StayInLog(blockers, selectors.ofOrderedCopies(), lanes.size() > 1, this.sources),
-						new OrderedBacklogs(lanes, settings.ordering() == Ordering.KEY, selectors.refetcher(),
-								settings.mayReread(), nowNanos));
-		};
+		boolean keepsOrder = settings.ordering() != Ordering.UNORDERED;
+		RefetchSelector selector = new RefetchSelector(lanes, blockers, refetcher, surplus, keepsOrder);
+		if (keepsOrder) {
+			this.ofSource = new StayInLog(blockers, selector, lanes.size() > 1, this.sources);
+			this.ofCopies = this.ofSource;
+			this.ordered = new OrderedBacklogs(lanes, settings.ordering() == Ordering.KEY, refetcher, settings.mayReread());
+		}
+		else {
+			this.ofSource = settings.readsLetters() ? new FailedLetters(blockers, selector) : new MoveAside(blockers);
+			this.ofCopies = new SidePartition(blockers, selector);
+			this.ordered = null;
+		}
 	}
 
 	/** Chooses the strategy of a partition that begins with some progress. */
 	public BacklogStrategy open(PartitionRange range, Progress progress) {
 		if (!supportsKeys(range.role())) {
-			return range.role().allowsSkipping() ? this.choice.ofSource() : this.choice.ofCopies();
+			return range.role().allowsSkipping() ? this.ofSource : this.ofCopies;
 		}
 		DeferredKeys keys = new DeferredKeys(range, progress.above().deferred(), this.deferring,
-				this.choice.ofSource());
+				this.ofSource);
 		this.sources.put(range.partition(), keys);
 		return keys;
 	}
@@ -97,14 +106,13 @@ public final class BacklogStrategies {
 	 * Those of a schedule topic never do, because they run only after a further move.
 	 */
 	public boolean keepsOrder(TopicRole role) {
-		return this.choice.ordered() != null && !role.isSchedule();
+		return this.ordered != null && !role.isSchedule();
 	}
 
-	/** Makes room in the memory that the partitions share, if a check is due. */
-	void shareRoomIfDue(Iterable<PartitionRange> ranges, long nowNanos) {
-		OrderedBacklogs ordered = this.choice.ordered();
-		if (ordered != null) {
-			ordered.makeRoomIfDue(ranges, nowNanos);
+	/** Makes room in the memory that the partitions share. */
+	void shareRoom(Iterable<PartitionRange> ranges, long nowNanos) {
+		if (this.ordered != null) {
+			this.ordered.makeRoom(ranges, nowNanos);
 		}
 	}
 
@@ -115,15 +123,6 @@ public final class BacklogStrategies {
 	 * @param mayReread whether a record is certainly the same when it is read again
 	 */
 	public record Settings(Ordering ordering, Deferring deferring, boolean readsLetters, BooleanSupplier mayReread) {
-	}
-
-	/**
-	 * The strategies of one ordering.
-	 *
-	 * @param ofCopies that of side and schedule partitions
-	 * @param ordered null unless records wait for earlier ones
-	 */
-	private record Choice(BacklogStrategy ofSource, BacklogStrategy ofCopies, @Nullable OrderedBacklogs ordered) {
 	}
 
 }

@@ -12,7 +12,7 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRange;
  */
 record FailedLetters(Blockers blockers, RefetchSelector selector) implements BacklogStrategy {
 
-	static boolean isFailed(Delivery delivery) {
+	private static boolean isFailed(Delivery delivery) {
 		return delivery.hasFailed() && delivery.state() == DeliveryState.WAITING;
 	}
 
@@ -22,7 +22,7 @@ record FailedLetters(Blockers blockers, RefetchSelector selector) implements Bac
 			return false;
 		}
 		Blockers.Check check = this.blockers.check(range, nowNanos);
-		return check.anyLaneRuns() && this.selector.drop(check);
+		return check.anyLaneRuns() && this.selector.drop(check, FailedLetters::isFailed);
 	}
 
 }

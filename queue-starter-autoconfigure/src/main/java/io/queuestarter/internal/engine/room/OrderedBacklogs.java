@@ -8,7 +8,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.WeakHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 import org.jspecify.annotations.Nullable;
@@ -29,9 +28,7 @@ import io.queuestarter.internal.engine.waiting.Refetcher;
  * backlogs of further keys and of tenants, and the first records of failing keys.
  * <em>Consumer thread only.</em>
  */
-public final class OrderedBacklogs {
-
-	private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+final class OrderedBacklogs {
 
 	private final List<Lane> lanes;
 
@@ -48,21 +45,17 @@ public final class OrderedBacklogs {
 	/** The {@link ByteBudget#blocks()} of each budget at the last check. */
 	private final Map<ByteBudget, Long> seenBlocks = new WeakHashMap<>();
 
-	private long checkedNanos;
-
 	/**
 	 * Creates the instance of one consumer.
 	 * @param isByKey whether the order is by key, and not by partition
 	 * @param mayReread whether a record is certainly the same when it is read again
 	 */
-	public OrderedBacklogs(List<Lane> lanes, boolean isByKey, Refetcher refetcher, BooleanSupplier mayReread,
-			long nowNanos) {
+	OrderedBacklogs(List<Lane> lanes, boolean isByKey, Refetcher refetcher, BooleanSupplier mayReread) {
 		this.lanes = lanes;
 		this.mayReread = mayReread;
 		this.keys = new BacklogWatch((delivery) -> isByKey ? keyOf(delivery) : null);
 		this.refetcher = refetcher;
 		this.hasTenants = lanes.stream().anyMatch(Lane::hasTenants);
-		this.checkedNanos = nowNanos;
 	}
 
 	/** Each lane has its own order. */
@@ -76,16 +69,11 @@ public final class OrderedBacklogs {
 				: Map.entry(delivery.context().index(), delivery.waitingTenant());
 	}
 
-	/**
-	 * Checks the ranges if a check is due. Nothing changes while an operator has paused
-	 * them.
-	 */
-	void makeRoomIfDue(Iterable<PartitionRange> ranges, long nowNanos) {
-		if (nowNanos - this.checkedNanos < INTERVAL_NANOS
-				|| this.lanes.stream().allMatch((lane) -> lane.dispatcher().isPaused())) {
+	/** Checks the ranges, except those that an operator has paused. */
+	void makeRoom(Iterable<PartitionRange> ranges, long nowNanos) {
+		if (this.lanes.stream().allMatch((lane) -> lane.dispatcher().isPaused())) {
 			return;
 		}
-		this.checkedNanos = nowNanos;
 		List<PartitionRange> active = new ArrayList<>();
 		Map<ByteBudget, List<PartitionRange>> blocked = new LinkedHashMap<>();
 		for (PartitionRange range : ranges) {

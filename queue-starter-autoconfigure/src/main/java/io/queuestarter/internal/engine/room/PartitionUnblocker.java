@@ -22,6 +22,9 @@ public final class PartitionUnblocker {
 	 */
 	private static final long BUSY_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
+	/** The interval for the room that keys, tenants and lanes share. */
+	private static final long SHARE_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
 	private final List<Lane> lanes;
 
 	private final Refetcher refetcher;
@@ -34,6 +37,8 @@ public final class PartitionUnblocker {
 	private final BacklogStrategies strategies;
 
 	private long lastCheckNanos;
+
+	private long sharedNanos;
 
 	/** Last time at which records were dropped, or were fetched again to move. */
 	private long droppedNanos;
@@ -48,8 +53,8 @@ public final class PartitionUnblocker {
 		this.refetcher = refetcher;
 		this.surplus = surplus;
 		this.blockers = new Blockers(lanes, moveLogLimit, nowNanos);
-		this.strategies = new BacklogStrategies(settings, lanes, this.blockers,
-				new RefetchSelector.Factory(lanes, this.blockers, refetcher, surplus), nowNanos);
+		this.strategies = new BacklogStrategies(settings, lanes, this.blockers, refetcher, surplus);
+		this.sharedNanos = nowNanos;
 		this.lastCheckNanos = nowNanos;
 		this.droppedNanos = nowNanos - INTERVAL_NANOS;
 	}
@@ -69,8 +74,11 @@ public final class PartitionUnblocker {
 	 * paused the queue or the partition.
 	 */
 	public void unblockIfDue(Iterable<PartitionRange> ranges, long nowNanos) {
-		this.surplus.moveSurplusIfDue(ranges, nowNanos);
-		this.strategies.shareRoomIfDue(ranges, nowNanos);
+		if (nowNanos - this.sharedNanos >= SHARE_INTERVAL_NANOS) {
+			this.sharedNanos = nowNanos;
+			this.surplus.moveSurplus(ranges, nowNanos);
+			this.strategies.shareRoom(ranges, nowNanos);
+		}
 		boolean isBusy = nowNanos - this.droppedNanos < INTERVAL_NANOS;
 		if (nowNanos - this.lastCheckNanos < (isBusy ? BUSY_INTERVAL_NANOS : INTERVAL_NANOS)) {
 			return;

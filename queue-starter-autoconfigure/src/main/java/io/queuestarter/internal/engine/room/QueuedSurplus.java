@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 
 import io.queuestarter.internal.engine.admission.AdmissionDecision;
 import io.queuestarter.internal.engine.admission.Lane;
@@ -26,32 +25,23 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRange;
  */
 public final class QueuedSurplus {
 
-	private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-
 	private final List<Lane> lanes;
 
 	private final SurplusRule rule;
 
 	private final CopyWriter copyWriter;
 
-	private long lastCheckNanos;
-
-	public QueuedSurplus(List<Lane> lanes, SurplusRule rule, CopyWriter copyWriter, long nowNanos) {
+	public QueuedSurplus(List<Lane> lanes, SurplusRule rule, CopyWriter copyWriter) {
 		this.lanes = lanes;
 		this.rule = rule;
 		this.copyWriter = copyWriter;
-		this.lastCheckNanos = nowNanos;
 	}
 
 	boolean isOfSlowLane(Delivery delivery, long nowNanos) {
 		return this.rule.slowLanes().isSurplus(delivery, nowNanos);
 	}
 
-	void moveSurplusIfDue(Iterable<PartitionRange> ranges, long nowNanos) {
-		if (nowNanos - this.lastCheckNanos < INTERVAL_NANOS) {
-			return;
-		}
-		this.lastCheckNanos = nowNanos;
+	void moveSurplus(Iterable<PartitionRange> ranges, long nowNanos) {
 		this.rule.slowLanes().compareIfDue(nowNanos);
 		for (int laneIndex = 0; laneIndex < this.lanes.size(); laneIndex++) {
 			Lane lane = this.lanes.get(laneIndex);

@@ -4,7 +4,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
-import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -20,14 +19,8 @@ import io.queuestarter.internal.engine.waiting.Refetcher;
  * Chooses the records to <em>drop</em> when a partition's memory or window fills up, and
  * they cannot move. A dropped record stays unsettled, but its content is removed from
  * memory until the {@link Refetcher} fetches it again. <em>Consumer thread only.</em>
- *
- * @param isRetry the records that are dropped although they have had an attempt
- * @param mayBeSurplus the records that are dropped beyond the allowance of their lane and
- * tenant, at a given time
- * @param dropContent drops the content of a record, and returns whether that was possible
  */
-record RefetchSelector(List<Lane> lanes, Blockers blockers, Refetcher refetcher, Predicate<Delivery> isRetry,
-		BiPredicate<Delivery, Long> mayBeSurplus, Predicate<Delivery> dropContent) {
+record RefetchSelector(List<Lane> lanes, Blockers blockers, Refetcher refetcher, QueuedSurplus surplus, boolean keepsOrder) {
 
 	/**
 	 * Whether dropping records would let a partition be read further. That is so if its
@@ -41,16 +34,37 @@ record RefetchSelector(List<Lane> lanes, Blockers blockers, Refetcher refetcher,
 
 	/**
 	 * Drops the records that keep a range full, and returns whether it has dropped any.
+	 * @param isRetry the records that are dropped although they have had an attempt
 	 */
-	boolean drop(Blockers.Check check) {
+	boolean drop(Blockers.Check check, Predicate<Delivery> isRetry) {
 		// Retries make room also in an outage pause, which a record behind them may end.
-		Predicate<Delivery> isDroppable = !check.anyLaneRuns() ? this.isRetry
-				: this.isRetry.or((delivery) -> this.blockers.isBlocking(delivery, check)).or(surplus(check));
+		Predicate<Delivery> isDroppable = !check.anyLaneRuns() ? isRetry
+				: isRetry.or((delivery) -> this.blockers.isBlocking(delivery, check)).or(surplus(check));
 		boolean hasDropped = false;
 		for (Delivery delivery : check.candidates().stream().filter(isDroppable).toList()) {
-			hasDropped |= drop(delivery);
+			if (!delivery.goesBeforeWaiting() && isRetry.test(delivery)) {
+				delivery.forgetAttempt();
+				hasDropped |= dropContent(delivery);
+			}
+			else if (mayDropUntried(delivery)) {
+				hasDropped |= dropContent(delivery);
+			}
 		}
 		return hasDropped;
+	}
+
+	/**
+	 * An ordered side partition must not widen its window, because its scheduled records
+	 * do not run in the order of their offsets.
+	 */
+	private boolean dropContent(Delivery delivery) {
+		if (!this.keepsOrder) {
+			return this.refetcher.drop(delivery, true);
+		}
+		// The key is cached while the content is still there.
+		delivery.orderKey();
+		return this.refetcher.drop(delivery,
+				delivery.range().role().allowsSkipping() && this.lanes.get(0).routes().sideTopics().areConfigured());
 	}
 
 	/**
@@ -58,8 +72,8 @@ record RefetchSelector(List<Lane> lanes, Blockers blockers, Refetcher refetcher,
 	 * failure. However short its delay is, it may keep failing for an hour. A record that
 	 * was just fetched for its retry does not count while it waits for a limit.
 	 */
-	private static boolean isWaitingRetry(Delivery delivery) {
-		if (delivery.attempts() == 0) {
+	static boolean isWaitingRetry(Delivery delivery) {
+		if (delivery.range().role().allowsSkipping() || delivery.attempts() == 0) {
 			return false;
 		}
 		WaitReason reason = delivery.waitsFor();
@@ -69,7 +83,7 @@ record RefetchSelector(List<Lane> lanes, Blockers blockers, Refetcher refetcher,
 
 	/**
 	 * Returns a test for the records that exceed the memory allowance of their lane and
-	 * tenant. In a side partition or an ordered queue, they would keep the records of
+	 * tenant. In a side partition, or in a slow lane, they would keep the records of
 	 * others from being read. The test counts the records that it sees, so that the first
 	 * records of each lane and tenant stay in memory.
 	 */
@@ -84,7 +98,7 @@ record RefetchSelector(List<Lane> lanes, Blockers blockers, Refetcher refetcher,
 		Map<Object, LongSummaryStatistics> sizes = new HashMap<>();
 		return (delivery) -> {
 			if (delivery.state() != DeliveryState.QUEUED || delivery.waitedFor(WaitReason.FETCH)
-					|| !this.mayBeSurplus.test(delivery, check.nowNanos())) {
+					|| (check.range().role().allowsSkipping() && !this.surplus.isOfSlowLane(delivery, check.nowNanos()))) {
 				return false;
 			}
 			LongSummaryStatistics before = sizes.computeIfAbsent(laneAndTenant.apply(delivery),
@@ -105,73 +119,17 @@ record RefetchSelector(List<Lane> lanes, Blockers blockers, Refetcher refetcher,
 				this.refetcher.dropFollower(delivery);
 			}
 		}
-		else if (this.refetcher.isBehindDropped(delivery)) {
-			drop(delivery);
+		else if (this.refetcher.isBehindDropped(delivery) && mayDropUntried(delivery)) {
+			dropContent(delivery);
 		}
 	}
 
 	/**
 	 * Whether a record has had no attempt, and overtakes none that could hold the memory
-	 * it needs to come back.
+	 * it needs to come back. One with an attempt may have just been fetched for its retry.
 	 */
 	static boolean mayDropUntried(Delivery delivery) {
 		return !delivery.isBegun() && !delivery.goesBeforeWaiting();
-	}
-
-	/** Drops the content of a record, and returns whether that was possible. */
-	private boolean drop(Delivery delivery) {
-		if (delivery.goesBeforeWaiting()) {
-			// Records that it has passed could hold the memory that it needs to come
-			// back.
-			return false;
-		}
-		if (this.isRetry.test(delivery)) {
-			delivery.forgetAttempt();
-		}
-		else if (delivery.isBegun()) {
-			// The record is about to be retried, and may have just been fetched for
-			// that.
-			return false;
-		}
-		return this.dropContent.test(delivery);
-	}
-
-	/** Creates the selector for each kind of partition. */
-	record Factory(List<Lane> lanes, Blockers blockers, Refetcher refetcher, QueuedSurplus surplus) {
-
-		RefetchSelector ofLetters() {
-			return of(FailedLetters::isFailed, this.surplus::isOfSlowLane,
-					(letter) -> this.refetcher.drop(letter, true));
-		}
-
-		RefetchSelector ofCopies() {
-			return of(RefetchSelector::isWaitingRetry, (copy, now) -> true, (copy) -> this.refetcher.drop(copy, true));
-		}
-
-		RefetchSelector ofOrderedSource() {
-			return of((delivery) -> false, this.surplus::isOfSlowLane,
-					(delivery) -> dropInOrder(delivery, this.lanes.get(0).routes().sideTopics().areConfigured()));
-		}
-
-		/**
-		 * A side partition must not widen its window, because scheduled records of an
-		 * ordered queue do not run in the order of their offsets.
-		 */
-		RefetchSelector ofOrderedCopies() {
-			return of(RefetchSelector::isWaitingRetry, (copy, now) -> true, (copy) -> dropInOrder(copy, false));
-		}
-
-		private boolean dropInOrder(Delivery delivery, boolean widensWindow) {
-			// The key is cached while the content is still there.
-			delivery.orderKey();
-			return this.refetcher.drop(delivery, widensWindow);
-		}
-
-		private RefetchSelector of(Predicate<Delivery> isRetry, BiPredicate<Delivery, Long> mayBeSurplus,
-				Predicate<Delivery> dropContent) {
-			return new RefetchSelector(this.lanes, this.blockers, this.refetcher, isRetry, mayBeSurplus, dropContent);
-		}
-
 	}
 
 }

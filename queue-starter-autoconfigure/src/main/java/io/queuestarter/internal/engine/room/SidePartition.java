@@ -1,9 +1,12 @@
 package io.queuestarter.internal.engine.room;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.engine.admission.Lane;
 import io.queuestarter.internal.engine.copies.Destination;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
@@ -18,12 +21,13 @@ import io.queuestarter.internal.engine.waiting.Routes;
  * already. They move on only rarely, to the schedule topic, and are dropped otherwise.
  * <em>Consumer thread only.</em>
  */
-record SidePartition(Blockers blockers, RefetchSelector selector,
-		CommitMetadataDefragmenter defragmenter) implements BacklogStrategy {
+record SidePartition(Blockers blockers, RefetchSelector selector) implements BacklogStrategy {
+
+	private static final int MAX_CONCURRENT_MOVES = 1_000;
 
 	@Override
 	public boolean makeRoom(PartitionRange range, long nowNanos) {
-		boolean isMoving = !range.role().isSchedule() && this.defragmenter.defragment(range, nowNanos);
+		boolean isMoving = !range.role().isSchedule() && defragment(range, nowNanos);
 		boolean shouldDrop = RefetchSelector.wouldDroppingHelp(range, true);
 		if (!shouldDrop && !range.window().isNearlyFull()) {
 			return isMoving;
@@ -34,7 +38,7 @@ record SidePartition(Blockers blockers, RefetchSelector selector,
 		// A dropped record cannot move, so moves are tried before anything is dropped.
 		this.blockers.move(check, (delivery) -> this.blockers.isBlocking(delivery, check),
 				(delivery) -> destination(delivery, check.isWindowFull(), isMostlySettled, nowNanos));
-		return (shouldDrop && this.selector.drop(check)) || isMoving;
+		return (shouldDrop && this.selector.drop(check, RefetchSelector::isWaitingRetry)) || isMoving;
 	}
 
 	/**
@@ -59,6 +63,65 @@ record SidePartition(Blockers blockers, RefetchSelector selector,
 	@Override
 	public void dropIfBehindDropped(Delivery delivery) {
 		this.selector.dropIfBehindDropped(delivery);
+	}
+
+	/**
+	 * Frees the commit metadata if it is nearly full, because waiting and settled records
+	 * alternate. Records that are paused or keep failing move through the schedule topic
+	 * to the end of the partition. There they have consecutive offsets, which need little
+	 * metadata, so they do not move again. A dropped record is fetched first.
+	 * @return whether moves are in progress
+	 */
+	private boolean defragment(PartitionRange range, long nowNanos) {
+		if (!range.window().isMetadataNearlyFull()) {
+			return false;
+		}
+		// The lowest offsets are chosen anew each time, because a record may not be
+		// fetched before its neighbour.
+		List<Delivery> lowest = new ArrayList<>();
+		range.ledger().forEachOutstanding((delivery) -> {
+			if (lowest.size() < MAX_CONCURRENT_MOVES
+					&& (isUnderWay(delivery) || (shouldMove(delivery) && delivery.mayMove(nowNanos)))) {
+				lowest.add(delivery);
+			}
+		});
+		lowest.stream().filter((delivery) -> !isUnderWay(delivery)).forEach((delivery) -> move(delivery, nowNanos));
+		return !lowest.isEmpty();
+	}
+
+	/**
+	 * Whether a record is moving, or is being fetched for an action. That may be an
+	 * operator's command, which a move would replace.
+	 */
+	private static boolean isUnderWay(Delivery delivery) {
+		return delivery.hasRestoreAction() || delivery.waitsFor() == WaitReason.MOVE;
+	}
+
+	/**
+	 * Whether a record is paused or waits for a retry, and should move. These records
+	 * stay:
+	 * <ul>
+	 * <li>A record that is in memory and has had no attempt, because its content can be
+	 * dropped instead.</li>
+	 * <li>A dropped record, unless the dropped offsets are so scattered that the move
+	 * would free much metadata.</li>
+	 * </ul>
+	 */
+	private static boolean shouldMove(Delivery delivery) {
+		WaitReason reason = delivery.waitsFor();
+		boolean isRetry = delivery.state() == DeliveryState.WAITING && delivery.attempts() > 0
+				&& (reason == WaitReason.RETRY || reason == WaitReason.RETRY_AFTER || reason == WaitReason.FETCH);
+		return (isRetry || reason == WaitReason.OUTAGE || reason == WaitReason.PAUSE) && delivery.context().isServed()
+				&& (delivery.isDropped() ? delivery.range().dropped().isScattered() : delivery.attempt() != null);
+	}
+
+	private void move(Delivery delivery, long nowNanos) {
+		Lane lane = this.blockers.lane(delivery);
+		long until = delivery.waitsUntil();
+		Destination schedule = lane.routes().schedule(delivery, (until != Delivery.NOT_KNOWN) ? until : nowNanos);
+		if (schedule != null && !delivery.refetchThen(() -> move(delivery, nowNanos))) {
+			lane.settler().interventions().moveAside(delivery, schedule);
+		}
 	}
 
 }

@@ -33,7 +33,7 @@ record StayInLog(Blockers blockers, RefetchSelector selector, boolean hasLanes,
 			this.blockers.move(check, (delivery) -> this.blockers.isBlocking(delivery, check),
 					this.blockers::lastResort);
 		}
-		return shouldDrop && this.selector.drop(check);
+		return shouldDrop && this.selector.drop(check, RefetchSelector::isWaitingRetry);
 	}
 
 	@Override

@@ -2,6 +2,7 @@ package io.queuestarter.internal.engine.waiting;
 
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -10,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -119,11 +121,6 @@ public final class Refetcher implements RereadClient {
 		this.retryMemory = new RetryMemory(2 * this.allowance.bytes(), time);
 		this.tidiedNanos = time.nanoTime();
 		this.retriedNanos = this.tidiedNanos;
-	}
-
-	/** Creates a refetcher that drops no record. */
-	public static Refetcher none(TimeSource time) {
-		return new Refetcher(Readers.NONE, 0, 0, 0, new LostRecords(""), time);
 	}
 
 	/**
@@ -336,30 +333,84 @@ public final class Refetcher implements RereadClient {
 			if (first != null && queue.canRestoreNext(this.allowancePerQueue.divide(2))) {
 				this.queues.remove(key);
 				this.queues.put(key, queue);
-				return new RefetchPass(this, queue, first);
+				return new RefetchPass(queue, first);
 			}
 		}
 		return null;
 	}
 
-	/** Gives a queue its memory for each key, and returns its allowance. */
-	MemoryAllowance allot(RefetchQueue queue) {
-		queue.setBytesPerKey(
-				this.allowance.divide(this.queues.values().stream().mapToInt(RefetchQueue::keys).sum()).bytes());
-		return this.allowancePerQueue;
-	}
+	/**
+	 * The turn of one {@link RefetchQueue}, which restores dropped records until no further
+	 * one is wanted or fits. Records that retention or compaction has deleted meanwhile are
+	 * settled and reported as lost.
+	 */
+	private final class RefetchPass implements Pass {
 
-	void reportLost(RefetchQueue queue, int records, boolean isCompacted) {
-		if (records > 0) {
-			this.lost.dropped(queue.range().partition(), records, isCompacted);
+		private final RefetchQueue queue;
+
+		/** All records of this pass before this offset have been offered. */
+		private long offered;
+
+		private boolean isFull;
+
+		RefetchPass(RefetchQueue queue, Delivery firstWanted) {
+			this.queue = queue;
+			this.offered = firstWanted.offset();
 		}
-	}
 
-	void reportChanged(Delivery delivery) {
-		this.changeLogLimit.warn(LOGGER,
-				"{} has changed since it was first read, and keeps waiting. Either its log was "
-						+ "truncated, or a consumer interceptor changes records in a different way each time",
-				delivery);
+		@Override
+		public PartitionRange range() {
+			return this.queue.range();
+		}
+
+		@Override
+		public long position() {
+			Delivery next = this.isFull ? null : this.queue.nextToFetch(this.offered);
+			return (next != null) ? next.offset() : OVER;
+		}
+
+		@Override
+		public void read(long from, Deque<ConsumerRecord<byte[], byte[]>> records, long end, long nowNanos) {
+			int keys = Refetcher.this.queues.values().stream().mapToInt(RefetchQueue::keys).sum();
+			this.queue.setBytesPerKey(allowance().divide(keys).bytes());
+			int compacted = 0;
+			this.offered = from;
+			while (!records.isEmpty() && !this.isFull) {
+				ConsumerRecord<byte[], byte[]> record = records.remove();
+				compacted += skipTo(record.offset());
+				this.offered++;
+				this.queue.firstWanted();
+				this.isFull = !this.queue.offer(record, Refetcher.this.allowancePerQueue);
+			}
+			compacted += this.isFull ? 0 : skipTo(end);
+			reportLost(compacted, true);
+			Delivery first = this.queue.firstWanted();
+			if (!this.isFull && first != null && first.offset() < this.offered) {
+				Refetcher.this.changeLogLimit.warn(LOGGER,
+						"{} has changed since it was first read, and keeps waiting. Either its log was "
+								+ "truncated, or a consumer interceptor changes records in a different way each time",
+						first);
+			}
+		}
+
+		/** Passes offsets without a record, and returns how many dropped ones they had. */
+		private int skipTo(long offset) {
+			int lost = (offset > this.offered) ? this.queue.settleLost(this.offered, offset) : 0;
+			this.offered = offset;
+			return lost;
+		}
+
+		@Override
+		public void deleted(long from, long logStart) {
+			reportLost(this.queue.settleLost(from, logStart), false);
+		}
+
+		private void reportLost(int records, boolean isCompacted) {
+			if (records > 0) {
+				Refetcher.this.lost.dropped(range().partition(), records, isCompacted);
+			}
+		}
+
 	}
 
 	/** Where a record of a side partition had its last attempt. */

@@ -6,6 +6,8 @@ import io.queuestarter.Ordering;
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.engine.deferred.Deferring;
+import io.queuestarter.internal.engine.delivery.range.LostRecords;
+import io.queuestarter.internal.engine.reread.Readers;
 import io.queuestarter.internal.engine.room.BacklogStrategies;
 import io.queuestarter.internal.engine.room.PartitionUnblocker;
 import io.queuestarter.internal.engine.room.QueuedSurplus;
@@ -22,7 +24,7 @@ public final class Unblockers {
 		SurplusRule rule = new SurplusRule(new SlowLanes(lanes, 0, time), false, (topic) -> false);
 		return new PartitionUnblocker(
 				new BacklogStrategies.Settings(Ordering.UNORDERED, Deferring.UNSUPPORTED, false, () -> true), lanes,
-				Refetcher.none(time), new QueuedSurplus(lanes, rule, null, time.nanoTime()),
+				new Refetcher(Readers.NONE, 0, 0, 0, new LostRecords(""), time), new QueuedSurplus(lanes, rule, null),
 				new LogLimit(time::nanoTime), time.nanoTime());
 	}
 

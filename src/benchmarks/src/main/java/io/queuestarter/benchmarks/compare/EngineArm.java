@@ -38,6 +38,7 @@ import io.queuestarter.internal.engine.deferred.Deferring;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.handover.Handovers;
+import io.queuestarter.internal.engine.delivery.range.LostRecords;
 import io.queuestarter.internal.engine.outage.Circuit;
 import io.queuestarter.internal.engine.reread.Readers;
 import io.queuestarter.internal.engine.room.BacklogStrategies;
@@ -104,7 +105,7 @@ final class EngineArm implements Arm {
 					(topic) -> false);
 			PartitionUnblocker unblocker = new PartitionUnblocker(
 					new BacklogStrategies.Settings(Ordering.UNORDERED, Deferring.UNSUPPORTED, false, () -> true),
-					List.of(), Refetcher.none(TimeSource.SYSTEM), new QueuedSurplus(List.of(), surplus, null, 0),
+					List.of(), new Refetcher(Readers.NONE, 0, 0, 0, new LostRecords(""), TimeSource.SYSTEM), new QueuedSurplus(List.of(), surplus, null),
 					new LogLimit(System::nanoTime), 0);
 			this.consumer = new ConsumerProxyHandler(
 					() -> ConsumerWiring.wire(this, kafka, Readers.NONE, TimeSource.SYSTEM, signal,
