@@ -2,6 +2,7 @@ package io.queuestarter.internal.engine.deferred;
 
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -72,14 +73,16 @@ public final class DeferredKeys implements BacklogStrategy {
 
 	private final DeferralObstacles obstacles;
 
-	private final KeyShares shares = new KeyShares(this::all);
-
 	private final Map<Long, DeferredBacklog> byDigest = new HashMap<>();
 
 	/** Volatile; in the order in which the keys were deferred. */
 	private volatile List<DeferredBacklog> all = List.of();
 
 	private long recordsTaken;
+
+	private long bytesPerKey;
+
+	private long turns;
 
 	/**
 	 * Creates the table of a partition that has just been assigned.
@@ -145,7 +148,7 @@ public final class DeferredKeys implements BacklogStrategy {
 		if (backlog != null) {
 			boolean isNew = record.offset() >= range.ledger().knownEnd();
 			range.ledger().appendSettled(record.offset());
-			return (backlog.pass(record.offset(), isNew) && this.shares.hasRoom(backlog))
+			return (backlog.pass(record.offset(), isNew) && hasRoom(backlog))
 					? take(backlog, record, contexts.apply(record), nowNanos) : null;
 		}
 		if (isRestored) {
@@ -274,9 +277,37 @@ public final class DeferredKeys implements BacklogStrategy {
 		return this.all;
 	}
 
-	/** How much each key may have in memory, and whose turn it is to be read. */
-	public KeyShares shares() {
-		return this.shares;
+	/**
+	 * Sets the memory for each key. A key that has far more returns its followers to the
+	 * log.
+	 */
+	public void setBytesPerKey(long bytes) {
+		if (bytes < this.bytesPerKey) {
+			this.all.stream()
+				.filter((backlog) -> !backlog.isBelow(2 * bytes))
+				.forEach(DeferredBacklog::returnFollowersToLog);
+		}
+		this.bytesPerKey = bytes;
+	}
+
+	/** Whether a backlog may take a further record into memory. */
+	public boolean hasRoom(DeferredBacklog backlog) {
+		return backlog.isBelow(this.bytesPerKey);
+	}
+
+	/**
+	 * The backlog whose turn it is to be read, among those that have used half of their
+	 * records; or null.
+	 */
+	public @Nullable DeferredBacklog nextToRead() {
+		DeferredBacklog next = this.all.stream()
+			.filter((backlog) -> backlog.hasRecordsInLog() && backlog.isBelow(this.bytesPerKey / 2))
+			.min(Comparator.comparingLong((backlog) -> backlog.turn))
+			.orElse(null);
+		if (next != null) {
+			next.turn = ++this.turns;
+		}
+		return next;
 	}
 
 	/** What keeps further keys from being deferred. */

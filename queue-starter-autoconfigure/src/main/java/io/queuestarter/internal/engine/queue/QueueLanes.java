@@ -143,7 +143,7 @@ public final class QueueLanes {
 		return new PartitionUnblocker(
 				new BacklogStrategies.Settings(this.settings.properties().ordering(), this.settings.deferring(),
 						this.settings.readsLetters(), mayReread),
-				lanes, refetcher, new QueuedSurplus(lanes, this.admission.surplusRule(), this.copyWriter),
+				lanes, refetcher, new QueuedSurplus(lanes, this.admission.surplusRule(), this.copyWriter, nowNanos),
 				moveLogLimit, nowNanos);
 	}
 

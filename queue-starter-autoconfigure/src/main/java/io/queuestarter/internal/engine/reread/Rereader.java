@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
@@ -55,7 +56,7 @@ public final class Rereader implements PollStep {
 
 	private final LongSupplier maxDeclinedBytes;
 
-	private final FailureListener failureListener;
+	private final BiConsumer<String, @Nullable RuntimeException> failureListener;
 
 	private final TimeSource time;
 
@@ -80,9 +81,11 @@ public final class Rereader implements PollStep {
 	/**
 	 * Creates a reader without a consumer.
 	 * @param maxDeclinedBytes memory for polled records that are kept for a later pass
+	 * @param failureListener hears which records wait because the log cannot be read, and
+	 * a null error once that is over. The reader tries again each second.
 	 */
 	public Rereader(List<RereadClient> clients, Readers readers, LongSupplier maxDeclinedBytes,
-			FailureListener failureListener, TimeSource time) {
+			BiConsumer<String, @Nullable RuntimeException> failureListener, TimeSource time) {
 		this.clients = clients;
 		this.readers = readers;
 		this.maxDeclinedBytes = maxDeclinedBytes;
@@ -302,14 +305,14 @@ public final class Rereader implements PollStep {
 		if (!waiting.isEmpty()) {
 			this.failures++;
 			this.failedNanos = this.time.nanoTime();
-			this.failureListener.rereadFailed(
+			this.failureListener.accept(
 					waiting.stream().map(RereadClient::subject).distinct().collect(Collectors.joining(" and ")), error);
 		}
 	}
 
 	private void endReport() {
 		this.failures = 0;
-		this.failureListener.rereadFailed("", null);
+		this.failureListener.accept("", null);
 	}
 
 	private boolean hasFailedWithin(long nanos, long nowNanos) {
@@ -332,19 +335,6 @@ public final class Rereader implements PollStep {
 		if (this.failures > 0) {
 			endReport();
 		}
-	}
-
-	/** Hears that the log cannot be read. The reader tries again each second. */
-	@FunctionalInterface
-	public interface FailureListener {
-
-		/**
-		 * Notes a failure, or its end.
-		 * @param subject the records that wait
-		 * @param error null if the failure is over
-		 */
-		void rereadFailed(String subject, @Nullable RuntimeException error);
-
 	}
 
 }

@@ -1,15 +1,15 @@
 package io.queuestarter.internal.engine.room;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
+import io.queuestarter.internal.engine.deferred.BacklogWatch;
+import io.queuestarter.internal.engine.deferred.BacklogWatch.Backlog;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
-import io.queuestarter.internal.engine.room.BacklogWatch.Backlog;
 import io.queuestarter.internal.engine.waiting.Refetcher;
 
 /**
@@ -21,12 +21,6 @@ import io.queuestarter.internal.engine.waiting.Refetcher;
  * @param limit that of the budget
  */
 record BacklogDropper(Refetcher refetcher, List<PartitionRange> ranges, long limit) {
-
-	/** Records count as large if they hold one in this many bytes of a limit. */
-	private static final int LARGE_SHARE = 8;
-
-	/** A backlog that ends sooner frees its memory by itself. */
-	private static final Duration SOON = Duration.ofSeconds(1);
 
 	/**
 	 * In a pause, only reading on can find the healthy record that ends it. Beyond so
@@ -41,29 +35,23 @@ record BacklogDropper(Refetcher refetcher, List<PartitionRange> ranges, long lim
 		return dropFirstRecords() || hasDropped;
 	}
 
-	/** Whether a backlog takes a large part of its partition's memory for some time. */
-	static boolean isLarge(Backlog backlog) {
-		return backlog.needsOver(SOON)
-				&& backlog.bytes() >= backlog.first().range().memory().bytes().limit() / LARGE_SHARE;
-	}
-
 	/**
 	 * Drops the newest records if failing backlogs hold an eighth of the limit, or with
 	 * the large ones half of the bytes. Together, they then keep an eighth.
 	 */
 	private boolean dropBacklogs(List<Backlog> backlogs, Predicate<Delivery> drop) {
 		List<Backlog> blocking = backlogs.stream()
-			.filter((backlog) -> backlog.isFailing() || isLarge(backlog))
+			.filter((backlog) -> backlog.isFailing() || backlog.isLarge())
 			.toList();
 		long held = this.ranges.stream().mapToLong((range) -> range.memory().bytes().held()).sum();
 		if (blocking.stream().mapToLong(Backlog::bytes).sum() < held / 2
 				&& blocking.stream().filter(Backlog::isFailing).mapToLong(Backlog::bytes).sum() < this.limit
-						/ LARGE_SHARE) {
+						/ BacklogWatch.LARGE_SHARE) {
 			return false;
 		}
 		boolean hasDropped = false;
 		for (Backlog backlog : blocking) {
-			hasDropped |= dropNewest(backlog, this.limit / LARGE_SHARE / blocking.size(), drop);
+			hasDropped |= dropNewest(backlog, this.limit / BacklogWatch.LARGE_SHARE / blocking.size(), drop);
 		}
 		return hasDropped;
 	}

@@ -49,14 +49,16 @@ public final class BacklogStrategies {
 		this.ordered = null;
 	}
 
-	BacklogStrategies(Settings settings, List<Lane> lanes, Blockers blockers, Refetcher refetcher, QueuedSurplus surplus) {
+	BacklogStrategies(Settings settings, List<Lane> lanes, Blockers blockers, Refetcher refetcher,
+			QueuedSurplus surplus) {
 		this.deferring = settings.deferring();
 		boolean keepsOrder = settings.ordering() != Ordering.UNORDERED;
 		RefetchSelector selector = new RefetchSelector(lanes, blockers, refetcher, surplus, keepsOrder);
 		if (keepsOrder) {
 			this.ofSource = new StayInLog(blockers, selector, lanes.size() > 1, this.sources);
 			this.ofCopies = this.ofSource;
-			this.ordered = new OrderedBacklogs(lanes, settings.ordering() == Ordering.KEY, refetcher, settings.mayReread());
+			this.ordered = new OrderedBacklogs(lanes, settings.ordering() == Ordering.KEY, refetcher,
+					settings.mayReread());
 		}
 		else {
 			this.ofSource = settings.readsLetters() ? new FailedLetters(blockers, selector) : new MoveAside(blockers);
@@ -70,8 +72,7 @@ public final class BacklogStrategies {
 		if (!supportsKeys(range.role())) {
 			return range.role().allowsSkipping() ? this.ofSource : this.ofCopies;
 		}
-		DeferredKeys keys = new DeferredKeys(range, progress.above().deferred(), this.deferring,
-				this.ofSource);
+		DeferredKeys keys = new DeferredKeys(range, progress.above().deferred(), this.deferring, this.ofSource);
 		this.sources.put(range.partition(), keys);
 		return keys;
 	}

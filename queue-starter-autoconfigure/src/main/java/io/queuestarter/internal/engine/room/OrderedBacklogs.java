@@ -13,12 +13,14 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.admission.Lane;
+import io.queuestarter.internal.engine.deferred.BacklogWatch;
+import io.queuestarter.internal.engine.deferred.BacklogWatch.Backlog;
 import io.queuestarter.internal.engine.deferred.DeferralObstacle;
 import io.queuestarter.internal.engine.deferred.DeferredKeys;
+import io.queuestarter.internal.engine.deferred.KeyDeferrer;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
-import io.queuestarter.internal.engine.room.BacklogWatch.Backlog;
 import io.queuestarter.internal.engine.waiting.Refetcher;
 
 /**
@@ -86,9 +88,10 @@ final class OrderedBacklogs {
 		}
 		blocked.keySet().removeIf((budget) -> !hasBlocked(budget));
 		for (PartitionRange range : active) {
-			defer(range,
-					blocked.containsKey(range.memory().bytes()) || blocked.containsKey(range.memory().queueBytes()),
-					nowNanos);
+			boolean isShortOfMemory = blocked.containsKey(range.memory().bytes())
+					|| blocked.containsKey(range.memory().queueBytes());
+			KeyDeferrer.deferIfFull(range, isShortOfMemory, () -> this.keys.backlogsOf(range, nowNanos), this.mayReread,
+					() -> this.hasTenants || this.lanes.get(0).dispatcher().waiting() == 0);
 		}
 		blocked.forEach((budget, sharing) -> drop(sharing, budget.limit(), nowNanos));
 	}
@@ -96,25 +99,6 @@ final class OrderedBacklogs {
 	private boolean hasBlocked(ByteBudget budget) {
 		long blocks = budget.blocks();
 		return blocks > 0 && !Objects.equals(this.seenBlocks.put(budget, blocks), blocks);
-	}
-
-	/**
-	 * The crash search must find its suspects in the ledger. And while restored offsets
-	 * lie ahead, they may hold finished records of any key.
-	 */
-	private void defer(PartitionRange range, boolean isShortOfMemory, long nowNanos) {
-		if (!(range.backlogs() instanceof DeferredKeys table)) {
-			return;
-		}
-		if (table.obstacles().isEnabled() && (isShortOfMemory || range.window().isNearlyFull())
-				&& !range.suspects().isSearching() && range.ledger().restoredRangesAhead() == 0) {
-			KeyDeferrer.defer(range, table, this.keys.backlogsOf(range, nowNanos), this.mayReread.getAsBoolean(),
-					this.hasTenants || this.lanes.get(0).dispatcher().waiting() == 0);
-		}
-		if (table.obstacles().current() == null && !range.ledger().isFull() && range.window().isFull()
-				&& BacklogWatch.recordsOf(range, Delivery::hasFailed).size() > range.outstandingInLedger() / 2) {
-			note(range, DeferralObstacle.FAILED_RECORDS);
-		}
 	}
 
 	/** Frees the memory of ranges that have spent a budget, or notes why it cannot. */

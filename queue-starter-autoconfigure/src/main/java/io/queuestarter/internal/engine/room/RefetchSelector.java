@@ -20,7 +20,8 @@ import io.queuestarter.internal.engine.waiting.Refetcher;
  * they cannot move. A dropped record stays unsettled, but its content is removed from
  * memory until the {@link Refetcher} fetches it again. <em>Consumer thread only.</em>
  */
-record RefetchSelector(List<Lane> lanes, Blockers blockers, Refetcher refetcher, QueuedSurplus surplus, boolean keepsOrder) {
+record RefetchSelector(List<Lane> lanes, Blockers blockers, Refetcher refetcher, QueuedSurplus surplus,
+		boolean keepsOrder) {
 
 	/**
 	 * Whether dropping records would let a partition be read further. That is so if its
@@ -98,7 +99,8 @@ record RefetchSelector(List<Lane> lanes, Blockers blockers, Refetcher refetcher,
 		Map<Object, LongSummaryStatistics> sizes = new HashMap<>();
 		return (delivery) -> {
 			if (delivery.state() != DeliveryState.QUEUED || delivery.waitedFor(WaitReason.FETCH)
-					|| (check.range().role().allowsSkipping() && !this.surplus.isOfSlowLane(delivery, check.nowNanos()))) {
+					|| (check.range().role().allowsSkipping()
+							&& !this.surplus.isOfSlowLane(delivery, check.nowNanos()))) {
 				return false;
 			}
 			LongSummaryStatistics before = sizes.computeIfAbsent(laneAndTenant.apply(delivery),
@@ -126,7 +128,8 @@ record RefetchSelector(List<Lane> lanes, Blockers blockers, Refetcher refetcher,
 
 	/**
 	 * Whether a record has had no attempt, and overtakes none that could hold the memory
-	 * it needs to come back. One with an attempt may have just been fetched for its retry.
+	 * it needs to come back. One with an attempt may have just been fetched for its
+	 * retry.
 	 */
 	static boolean mayDropUntried(Delivery delivery) {
 		return !delivery.isBegun() && !delivery.goesBeforeWaiting();

@@ -340,9 +340,9 @@ public final class Refetcher implements RereadClient {
 	}
 
 	/**
-	 * The turn of one {@link RefetchQueue}, which restores dropped records until no further
-	 * one is wanted or fits. Records that retention or compaction has deleted meanwhile are
-	 * settled and reported as lost.
+	 * The turn of one {@link RefetchQueue}, which restores dropped records until no
+	 * further one is wanted or fits. Records that retention or compaction has deleted
+	 * meanwhile are settled and reported as lost.
 	 */
 	private final class RefetchPass implements Pass {
 
@@ -393,7 +393,9 @@ public final class Refetcher implements RereadClient {
 			}
 		}
 
-		/** Passes offsets without a record, and returns how many dropped ones they had. */
+		/**
+		 * Passes offsets without a record, and returns how many dropped ones they had.
+		 */
 		private int skipTo(long offset) {
 			int lost = (offset > this.offered) ? this.queue.settleLost(this.offered, offset) : 0;
 			this.offered = offset;

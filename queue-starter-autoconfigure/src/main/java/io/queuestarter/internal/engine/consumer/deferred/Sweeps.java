@@ -1,9 +1,13 @@
 package io.queuestarter.internal.engine.consumer.deferred;
 
 import java.util.Collection;
+import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
@@ -60,9 +64,8 @@ public final class Sweeps implements RereadClient {
 		int count = ranges.stream().mapToInt((range) -> range.backlogs().size()).sum();
 		for (PartitionRange range : ranges) {
 			DeferredKeys keys = Objects.requireNonNull(DeferredKeys.of(range));
-			keys.shares()
-				.setBytesPerKey(Math.min(this.intake.bytesToReadAgain() / count,
-						range.memory().bytes().limit() / 4 / keys.all().size()));
+			keys.setBytesPerKey(Math.min(this.intake.bytesToReadAgain() / count,
+					range.memory().bytes().limit() / 4 / keys.all().size()));
 		}
 	}
 
@@ -73,8 +76,99 @@ public final class Sweeps implements RereadClient {
 		if (partition == null || keys == null || !this.intake.admitsAgain(partition)) {
 			return null;
 		}
-		DeferredBacklog chosen = keys.shares().nextToRead();
-		return (chosen != null) ? new Sweep(this.intake, partition, keys, chosen) : null;
+		DeferredBacklog chosen = keys.nextToRead();
+		return (chosen != null) ? new Sweep(partition, keys, chosen) : null;
+	}
+
+	/**
+	 * One pass over a part of a partition's log, which gives deferred keys their next
+	 * records. It begins for one key, and also serves each key whose cursor it reaches. A
+	 * key that has no room for a record keeps its cursor there, and so gets no later
+	 * record of this sweep.
+	 */
+	private final class Sweep implements Pass {
+
+		/**
+		 * A sweep begins up to this many offsets earlier, to serve other keys as well.
+		 */
+		private static final long NEAR_OFFSETS = 5_000;
+
+		private final OwnedPartition partition;
+
+		private final DeferredKeys keys;
+
+		private final DeferredBacklog chosen;
+
+		/** All records before this offset have been offered. */
+		private long position;
+
+		Sweep(OwnedPartition partition, DeferredKeys keys, DeferredBacklog chosen) {
+			this.partition = partition;
+			this.keys = keys;
+			this.chosen = chosen;
+			this.position = this.keys.all()
+				.stream()
+				.filter(this::wantsRecords)
+				.mapToLong(DeferredBacklog::cursor)
+				.filter((cursor) -> cursor >= chosen.cursor() - NEAR_OFFSETS)
+				.min()
+				.orElse(chosen.cursor());
+		}
+
+		@Override
+		public PartitionRange range() {
+			return this.partition.reader().range();
+		}
+
+		/** It is over if it has served its key, or must not go on. */
+		@Override
+		public long position() {
+			boolean isOver = Sweeps.this.intake.partition(this.partition.id()) != this.partition
+					|| !Sweeps.this.intake.admitsAgain(this.partition) || !wantsRecords(this.chosen)
+					|| this.chosen.cursor() < this.position;
+			return isOver ? OVER : this.position;
+		}
+
+		private boolean wantsRecords(DeferredBacklog backlog) {
+			return backlog.hasRecordsInLog() && this.keys.hasRoom(backlog);
+		}
+
+		@Override
+		public void read(long from, Deque<ConsumerRecord<byte[], byte[]>> records, long end, long nowNanos) {
+			Set<DeferredBacklog> served = new HashSet<>(this.keys.all());
+			served.removeIf((backlog) -> backlog.cursor() < this.position);
+			// Later records are left to the partition's own reader.
+			long limit = Math.min(end, this.partition.reader().ledger().next());
+			while (!records.isEmpty() && records.element().offset() < limit && wantsRecords(this.chosen)
+					&& Sweeps.this.intake.admitsAgain(this.partition)) {
+				offer(records.remove(), served, nowNanos);
+			}
+			this.position = Math.max(this.position,
+					records.isEmpty() ? limit : Math.min(limit, records.element().offset()));
+			served.forEach((backlog) -> backlog.skipTo(this.position));
+		}
+
+		private void offer(ConsumerRecord<byte[], byte[]> record, Set<DeferredBacklog> served, long nowNanos) {
+			DeferredBacklog backlog = this.keys.covering(record);
+			if (backlog == null || !served.contains(backlog)) {
+				return;
+			}
+			if (this.keys.hasRoom(backlog)) {
+				Sweeps.this.intake.admitAgain(this.partition, record,
+						(context) -> this.keys.take(backlog, record, context, nowNanos));
+			}
+			else {
+				backlog.skipTo(record.offset());
+				served.remove(backlog);
+			}
+		}
+
+		@Override
+		public void deleted(long from, long logStart) {
+			// The partition's own reader may have polled later records in time.
+			this.keys.lose(0, Math.min(logStart, range().ledger().next()), Sweeps.this.intake.counts().lost());
+		}
+
 	}
 
 }

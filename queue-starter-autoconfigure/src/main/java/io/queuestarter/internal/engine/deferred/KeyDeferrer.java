@@ -1,4 +1,4 @@
-package io.queuestarter.internal.engine.room;
+package io.queuestarter.internal.engine.deferred;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -6,6 +6,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -13,13 +15,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import io.queuestarter.internal.engine.deferred.DeferralObstacle;
-import io.queuestarter.internal.engine.deferred.DeferredKeys;
+import io.queuestarter.internal.engine.deferred.BacklogWatch.Backlog;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.ledger.PartitionLedger;
-import io.queuestarter.internal.engine.room.BacklogWatch.Backlog;
 
 /**
  * Chooses the keys to defer when a partition is full (ADR 18). A key is <em>failing</em>
@@ -27,10 +27,10 @@ import io.queuestarter.internal.engine.room.BacklogWatch.Backlog;
  * seconds. Such keys are deferred only if that makes room. So with hundreds of busy keys,
  * or in an outage of all keys, none is. <em>Consumer thread only.</em>
  */
-final class KeyDeferrer {
+public final class KeyDeferrer {
 
 	/** The number of failing or busy keys that a partition can defer. */
-	static final int MAX_KEYS = 64;
+	private static final int MAX_KEYS = 64;
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(KeyDeferrer.class);
 
@@ -80,7 +80,7 @@ final class KeyDeferrer {
 			List<Delivery> covered = backlog.records().stream().filter(Delivery::isDeferrable).toList();
 			this.failingKeys += backlog.isFailing() ? 1 : 0;
 			boolean isInTrouble = backlog.isFailing() || backlog.needsOver(BUSY)
-					|| (this.isForMemory && BacklogDropper.isLarge(backlog));
+					|| (this.isForMemory && backlog.isLarge());
 			this.scheduled += isInTrouble ? backlog.records().size() - covered.size() : 0;
 			if (isInTrouble && covered.size() >= MIN_RECORDS) {
 				(backlog.isFailing() ? this.failing : this.busy).add(new Backlog(covered, backlog.nanosNeeded()));
@@ -97,9 +97,24 @@ final class KeyDeferrer {
 	 * @param hasFreeSlots whether further records could run now; with tenants, that is
 	 * assumed
 	 */
-	static void defer(PartitionRange range, DeferredKeys keys, List<Backlog> backlogs, boolean mayReread,
-			boolean hasFreeSlots) {
-		keys.obstacles().setCurrent(new KeyDeferrer(range, keys, backlogs).defer(mayReread, hasFreeSlots));
+	public static void deferIfFull(PartitionRange range, boolean isShortOfMemory, Supplier<List<Backlog>> backlogs,
+			BooleanSupplier mayReread, BooleanSupplier hasFreeSlots) {
+		if (!(range.backlogs() instanceof DeferredKeys keys)) {
+			return;
+		}
+		DeferralObstacle obstacle = null;
+		// The crash search must find its suspects in the ledger. And while restored
+		// offsets lie ahead, they may hold finished records of any key.
+		if (keys.obstacles().isEnabled() && (isShortOfMemory || range.window().isNearlyFull())
+				&& !range.suspects().isSearching() && range.ledger().restoredRangesAhead() == 0) {
+			obstacle = new KeyDeferrer(range, keys, backlogs.get()).defer(mayReread.getAsBoolean(),
+					hasFreeSlots.getAsBoolean());
+		}
+		if (obstacle == null && !range.ledger().isFull() && range.window().isFull()
+				&& BacklogWatch.recordsOf(range, Delivery::hasFailed).size() > range.outstandingInLedger() / 2) {
+			obstacle = DeferralObstacle.FAILED_RECORDS;
+		}
+		keys.obstacles().setCurrent(obstacle);
 	}
 
 	private @Nullable DeferralObstacle defer(boolean mayReread, boolean hasFreeSlots) {

@@ -1,4 +1,4 @@
-package io.queuestarter.internal.engine.room;
+package io.queuestarter.internal.engine.deferred;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,7 +24,13 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRange;
  * each group needs. It measures that while it is asked regularly, so a queue with enough
  * room pays nothing. <em>Consumer thread only.</em>
  */
-final class BacklogWatch {
+public final class BacklogWatch {
+
+	/** Records count as large if they hold one in this many bytes of a limit. */
+	public static final int LARGE_SHARE = 8;
+
+	/** A backlog that ends sooner frees its memory by itself. */
+	private static final Duration SOON = Duration.ofSeconds(1);
 
 	/**
 	 * In a shorter time, a cold start or a garbage collection would make every group seem
@@ -52,12 +58,12 @@ final class BacklogWatch {
 	 * Creates a watch.
 	 * @param groupOf returns the group of a record, or null to leave it out
 	 */
-	BacklogWatch(Function<Delivery, @Nullable Object> groupOf) {
+	public BacklogWatch(Function<Delivery, @Nullable Object> groupOf) {
 		this.groupOf = groupOf;
 	}
 
 	/** The backlogs in a range's ledger, the oldest first. */
-	List<Backlog> backlogsOf(PartitionRange range, long nowNanos) {
+	public List<Backlog> backlogsOf(PartitionRange range, long nowNanos) {
 		Map<Object, List<Delivery>> groups = new LinkedHashMap<>();
 		range.ledger().forEachOutstanding((delivery) -> {
 			Object group = delivery.context().isServed() ? this.groupOf.apply(delivery) : null;
@@ -85,7 +91,7 @@ final class BacklogWatch {
 	}
 
 	/** Selects among a range's unfinished records, also those of deferred keys. */
-	static List<Delivery> recordsOf(PartitionRange range, Predicate<Delivery> selects) {
+	public static List<Delivery> recordsOf(PartitionRange range, Predicate<Delivery> selects) {
 		List<Delivery> records = new ArrayList<>();
 		range.ranges().forEachOutstanding((delivery) -> {
 			if (selects.test(delivery)) {
@@ -96,14 +102,8 @@ final class BacklogWatch {
 	}
 
 	/** Bytes of the content that is in memory. */
-	static long bytesOf(Collection<Delivery> records) {
+	public static long bytesOf(Collection<Delivery> records) {
 		return records.stream().filter((delivery) -> delivery.record() != null).mapToLong(Delivery::size).sum();
-	}
-
-	/** Whether a record has failed, or waits for the end of an outage or a stuck call. */
-	static boolean isFailing(Delivery first) {
-		return first.hasFailed() || (first.state() == DeliveryState.WAITING && (first.waitedFor(WaitReason.OUTAGE)
-				|| first.waitedFor(WaitReason.CALL) || first.waitedFor(WaitReason.RETRY_AFTER)));
 	}
 
 	/**
@@ -113,21 +113,31 @@ final class BacklogWatch {
 	 * @param nanosNeeded time for all of them at the pace so far, or 0 while that is
 	 * unknown
 	 */
-	record Backlog(List<Delivery> records, long nanosNeeded) {
+	public record Backlog(List<Delivery> records, long nanosNeeded) {
 
-		Delivery first() {
+		public Delivery first() {
 			return this.records.get(0);
 		}
 
-		boolean isFailing() {
-			return BacklogWatch.isFailing(first());
+		/**
+		 * Whether its first record has failed, or waits for an outage or a stuck call.
+		 */
+		public boolean isFailing() {
+			Delivery first = first();
+			return first.hasFailed() || (first.state() == DeliveryState.WAITING && (first.waitedFor(WaitReason.OUTAGE)
+					|| first.waitedFor(WaitReason.CALL) || first.waitedFor(WaitReason.RETRY_AFTER)));
+		}
+
+		/** Whether it takes a large part of its partition's memory for some time. */
+		public boolean isLarge() {
+			return needsOver(SOON) && bytes() >= first().range().memory().bytes().limit() / LARGE_SHARE;
 		}
 
 		boolean needsOver(Duration time) {
 			return this.nanosNeeded > time.toNanos();
 		}
 
-		long bytes() {
+		public long bytes() {
 			return bytesOf(this.records);
 		}
 
