@@ -78,7 +78,7 @@ class UserCodeFaultTests {
 			assertLetter(letters, "handle-error", "retries_exhausted", 10);
 			assertThat(queue.outcomes().acknowledgedCount()).isOne();
 			QueueApp.eventually().until(() -> queue.figures().inFlight() == 0);
-			assertThat(queue.bytes().held()).isZero();
+			assertThat(queue.lanes().bytes().held()).isZero();
 			assertThat(queue.figures().retryWaiting()).isZero();
 			assertThat(queue.copyWriter().counts().waiting()).isZero();
 			assertThat(queue.state()).isEqualTo(QueueState.RUNNING);

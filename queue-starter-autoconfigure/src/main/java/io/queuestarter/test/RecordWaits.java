@@ -118,7 +118,7 @@ final class RecordWaits {
 		if (failure != null) {
 			return "waits for its queue, which has failed with " + failure;
 		}
-		if (queue.awaitsApplication()) {
+		if (queue.consumers().awaitsApplication()) {
 			return "waits for the application to be ready";
 		}
 		return "waits for " + viewOf(queue, partition).map((view) -> whyNotAdmitted(queue, view))

@@ -70,7 +70,7 @@ class StuckKeyPageTests extends BrowserVisits {
 			handler.hold.awaitArrived(2);
 		}
 
-		QueueApp.eventually().until(() -> queue.figures().consumerCount() == 0);
+		QueueApp.eventually().until(() -> queue.consumers().count() == 0);
 		assertThat(queue.figures().stuckCalls()).as("calls that still run").isNotEmpty();
 		handler.hold.release();
 	}

@@ -112,11 +112,11 @@ class StartWhenReadyTests {
 	void lazyApplicationWaitsForItsReadyListenersWhateverAChildAnnounces() {
 		try (QueueApp app = withRunner(() -> {
 			new SpringApplicationBuilder(Child.class).web(WebApplicationType.NONE).parent(this.context).run().close();
-			assertThat(queue().awaitsApplication()).isTrue();
+			assertThat(queue().consumers().awaitsApplication()).isTrue();
 		}).with("spring.main.lazy-initialization", true)
 			.prepare((created) -> created.addApplicationListener((event) -> {
 				if (event instanceof ApplicationReadyEvent) {
-					assertThat(queue().awaitsApplication()).isTrue();
+					assertThat(queue().consumers().awaitsApplication()).isTrue();
 				}
 			}))
 			.start()) {

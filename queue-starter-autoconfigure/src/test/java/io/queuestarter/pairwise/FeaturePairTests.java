@@ -156,7 +156,7 @@ class FeaturePairTests {
 		world.run(3_000);
 
 		assertThat(production).allMatch(Trip::isFinished);
-		assertThat(world.instances.get(0).queue.bytes().held()).isLessThan(6_000_000);
+		assertThat(world.instances.get(0).queue.lanes().bytes().held()).isLessThan(6_000_000);
 		world.operator.resume("test");
 		world.finish(MINUTE);
 	}

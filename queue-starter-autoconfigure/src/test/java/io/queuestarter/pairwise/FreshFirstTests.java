@@ -241,8 +241,9 @@ class FreshFirstTests {
 	}
 
 	private static void retain(Shop shop, Duration time, long bytes) {
-		shop.world.instances.get(0).queue.logs(
-				Map.of(new TopicPartition(World.TOPIC, 0), new LogBounds(0, shop.world.trips.size(), -1, time, bytes)));
+		shop.world.instances.get(0).queue.consumers()
+			.logs(Map.of(new TopicPartition(World.TOPIC, 0),
+					new LogBounds(0, shop.world.trips.size(), -1, time, bytes)));
 	}
 
 	@Test

@@ -253,8 +253,8 @@ class LargeFailingRecordsTests {
 	private List<Trip> awaitHealthy(int records, long mostMillis) {
 		List<Trip> healthy = this.world.send(records, (trip, number) -> trip.key = "healthy-" + number % 1_200);
 		this.world.runUntil(mostMillis, () -> {
-			this.world.instances
-				.forEach((instance) -> this.mostBytes = Math.max(this.mostBytes, instance.queue.bytes().held()));
+			this.world.instances.forEach(
+					(instance) -> this.mostBytes = Math.max(this.mostBytes, instance.queue.lanes().bytes().held()));
 			return healthy.get(records - 1).isFinished() && healthy.stream().allMatch(Trip::isFinished);
 		});
 		assertThat(Shop.finished(healthy)).as("healthy records").isEqualTo(records);

@@ -452,8 +452,8 @@ final class Rules {
 		require(this.world.kafka.lag() == 0, "Accounted for: the lag is %d", this.world.kafka.lag());
 		for (Instance instance : this.world.instances) {
 			Queue queue = instance.queue;
-			List<Number> counts = List.of(queue.bytes().held(), queue.figures().buffered(), queue.figures().inFlight(),
-					queue.figures().retryWaiting(), queue.figures().waitingForTurn(),
+			List<Number> counts = List.of(queue.lanes().bytes().held(), queue.figures().buffered(),
+					queue.figures().inFlight(), queue.figures().retryWaiting(), queue.figures().waitingForTurn(),
 					queue.copyWriter().counts().waiting(),
 					queue.partitions().stream().mapToLong((view) -> view.backlog() + view.notDue()).sum());
 			require(counts.stream().allMatch((count) -> count.longValue() == 0), "Accounted for: %s remain", counts);

@@ -179,7 +179,7 @@ public final class Trial implements AutoCloseable {
 		QueueApp.eventually().untilAsserted(() -> {
 			assertThat(queue.figures().inFlight()).as("in flight").isZero();
 			assertThat(queue.figures().buffered()).as("buffered").isZero();
-			assertThat(queue.bytes().held()).as("buffered bytes").isZero();
+			assertThat(queue.lanes().bytes().held()).as("buffered bytes").isZero();
 			assertThat(queue.figures().retryWaiting()).as("waiting for a retry").isZero();
 			assertThat(queue.partitions()).allSatisfy((view) -> {
 				assertThat(view.paused()).as("paused").isFalse();

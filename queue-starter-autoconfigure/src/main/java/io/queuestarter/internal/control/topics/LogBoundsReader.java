@@ -73,7 +73,7 @@ public final class LogBoundsReader {
 				: cluster.topics()
 					.withTimeout(Duration.ofSeconds(2))
 					.knownOffsets(paused, OffsetSpec.latest(), isolation);
-		queues.forEach((queue) -> queue.ends(ends));
+		queues.forEach((queue) -> queue.consumers().ends(ends));
 	}
 
 	private static void refresh(KafkaCluster cluster, List<Queue> queues) {
@@ -84,11 +84,11 @@ public final class LogBoundsReader {
 		}
 		try {
 			Map<TopicPartition, LogBounds> bounds = readBounds(cluster.topics().withDenialBackoff(), partitions);
-			queues.forEach((queue) -> queue.logs(bounds));
+			queues.forEach((queue) -> queue.consumers().logs(bounds));
 		}
 		catch (ClusterException ex) {
 			LOGGER.debug("Could not read offsets or retention from the broker", ex);
-			queues.forEach((queue) -> queue.logs(Map.of()));
+			queues.forEach((queue) -> queue.consumers().logs(Map.of()));
 		}
 	}
 

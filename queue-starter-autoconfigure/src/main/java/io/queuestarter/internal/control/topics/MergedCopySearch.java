@@ -205,7 +205,7 @@ final class MergedCopySearch {
 			.stream()
 			.map((lane) -> lane.settings().properties().maxAge())
 			.anyMatch((maxAge) -> !maxAge.isZero() && ageMillis > maxAge.toMillis() / 2);
-		return !mayExpire && !this.queue.maySeek()
+		return !mayExpire && !this.queue.consumers().maySeek()
 				&& !(this.queue.settings().inbox() != null && IdentityRule.isFromOutbox(copy));
 	}
 

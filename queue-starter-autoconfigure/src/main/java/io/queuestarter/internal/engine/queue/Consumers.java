@@ -86,6 +86,8 @@ public final class Consumers implements ConsumerHost {
 
 	private final QueueRuntime runtime;
 
+	private final Links queue;
+
 	/** Volatile; set before the container starts. */
 	private volatile boolean hasRebalanceListener;
 
@@ -131,17 +133,11 @@ public final class Consumers implements ConsumerHost {
 
 	private final PausesAndLimits pauses;
 
-	private final Supplier<QueueEvents> events;
-
 	/**
 	 * How often operators have ended the searches for a record that crashes the process.
 	 * The searches read this counter, and end when it has risen.
 	 */
 	private final AtomicInteger endedSearches = new AtomicInteger();
-
-	private final ActiveFindings findings;
-
-	private final Supplier<CompletableFuture<GroupDescription>> group;
 
 	/** Written by a background task; may be stale. */
 	private volatile Map<TopicPartition, LogBounds> logs = Map.of();
@@ -156,12 +152,11 @@ public final class Consumers implements ConsumerHost {
 		this.lanes = lanes;
 		this.topics = topics;
 		this.time = queue.time();
-		this.group = () -> queue.cluster().groups().apply(queue.group());
+		this.queue = queue;
 		this.loopSettings = loopSettingsOf(settings);
 		this.runtime = runtime;
 		this.moveLogLimit = new LogLimit(this.time::nanoTime);
 		this.pauses = new PausesAndLimits(lanes.engines(), this::records, this.time);
-		this.events = queue.events();
 		CrashHost crashHost = new CrashHost(settings.id(), lanes.sum((engine) -> engine.dispatcher().size()),
 				settings.properties().ledger().commitInterval().toNanos(), runtime.suspectLock(),
 				lanes::deadLetterCrashing, queue.isOutOfMemory(), this.endedSearches::get, this::watchHeap,
@@ -170,7 +165,6 @@ public final class Consumers implements ConsumerHost {
 				new PartitionMemory(), new Handovers(settings.id(), this.time, () -> runtime.randomness().newId()),
 				new MetadataLimit(), runtime.pollBudget(),
 				settings.properties().retry().crashSearch() ? crashHost : null);
-		this.findings = queue.findings();
 		this.starvationGuard = new StarvationGuard(settings.id(), settings.properties().priority(), this::roleOf,
 				lanes.engines());
 	}
@@ -209,9 +203,8 @@ public final class Consumers implements ConsumerHost {
 				this.moveLogLimit, this.time.nanoTime());
 		Intake intake = new Intake(limits, this::roleOf, this.lanes.newSorter(), this.lanes.bytes(),
 				this.lanes.intakeCounts(), this.time, signal::raise);
-		intake.markCopiesWith(sideTopics()::copyMarkOf);
-		intake
-			.markPausesWith((partition) -> this.pauses.marksOf(partition, roleOf(partition.topic()).allowsSkipping()));
+		intake.markWith(sideTopics()::copyMarkOf,
+				(partition) -> this.pauses.marksOf(partition, roleOf(partition.topic()).allowsSkipping()));
 		intake.setStrategies(unblocker.strategies());
 		QueueConsumer added = ConsumerWiring.wire(this, consumer, readers, this.time, signal, intake, unblocker, reset);
 		BooleanSupplier awaitsOtherQueues = this.runtime.addConsumer(this.settings);
@@ -245,7 +238,8 @@ public final class Consumers implements ConsumerHost {
 		this.awaitsClock = condition;
 	}
 
-	boolean awaitsApplication() {
+	/** Whether no handler may run yet, because the application is not ready. */
+	public boolean awaitsApplication() {
 		return this.awaitsApplication.getAsBoolean();
 	}
 
@@ -297,7 +291,7 @@ public final class Consumers implements ConsumerHost {
 		this.all.forEach(QueueConsumer::retire);
 	}
 
-	int count() {
+	public int count() {
 		return this.all.size();
 	}
 
@@ -334,11 +328,15 @@ public final class Consumers implements ConsumerHost {
 	}
 
 	/** Sets the log bounds that the broker reported. */
-	void logs(Map<TopicPartition, LogBounds> bounds) {
+	public void logs(Map<TopicPartition, LogBounds> bounds) {
 		this.logs = bounds;
 	}
 
-	void ends(Map<TopicPartition, Long> offsets) {
+	/**
+	 * Sets the end offsets of the partitions that are not fetched, so that their lag
+	 * still grows.
+	 */
+	public void ends(Map<TopicPartition, Long> offsets) {
 		this.ends = offsets;
 	}
 
@@ -375,7 +373,7 @@ public final class Consumers implements ConsumerHost {
 
 	@Override
 	public StartEvents startEvents() {
-		return this.events.get();
+		return this.queue.events().get();
 	}
 
 	/**
@@ -422,7 +420,8 @@ public final class Consumers implements ConsumerHost {
 		return this.hasByteInterceptors;
 	}
 
-	boolean maySeek() {
+	/** Whether the application's rebalance listener can move the queue's position. */
+	public boolean maySeek() {
 		return this.settings.adopted() != null && this.hasRebalanceListener;
 	}
 
@@ -451,7 +450,7 @@ public final class Consumers implements ConsumerHost {
 							owned)
 					: List.of();
 			if (!due.isEmpty()) {
-				this.events.get().checkLetters(due);
+				this.queue.events().get().checkLetters(due);
 			}
 		}
 	}
@@ -507,10 +506,10 @@ public final class Consumers implements ConsumerHost {
 	@Override
 	public void rereadFailed(String subject, @Nullable RuntimeException error) {
 		if (error != null) {
-			this.findings.reportFailedCheck("reread", subject + " cannot be read, so they wait", error);
+			this.queue.findings().reportFailedCheck("reread", subject + " cannot be read, so they wait", error);
 		}
 		else {
-			this.findings.report("reread", List.of());
+			this.queue.findings().report("reread", List.of());
 		}
 	}
 
@@ -525,7 +524,7 @@ public final class Consumers implements ConsumerHost {
 		this.replacementProblem = null;
 		this.topics.assigned(subscription);
 		this.pauses.assigned(partitions);
-		this.events.get().topicsChanged();
+		this.queue.events().get().topicsChanged();
 		subscription.stream()
 			.filter(this.topics::isSource)
 			.forEach((topic) -> this.partitionCounts.put(topic, partitionsOf.applyAsInt(topic)));
@@ -583,9 +582,10 @@ public final class Consumers implements ConsumerHost {
 		LocalPauses cutOffPauses = this.pauses.cutOff();
 		synchronized (cutOffPauses) {
 			cutOffPauses.pause(consumer, partitions);
-			this.findings.report("session", cutOffPauses.targets().isEmpty() ? List.of() : List.of(Finding.of(
-					Finding.Kind.CUT_OFF, null, this.time.now(),
-					"the group has not answered for nearly the session timeout, so another instance may own the partitions. No record starts here until it answers; check the network and the brokers, and whether this process has paused")));
+			this.queue.findings()
+				.report("session", cutOffPauses.targets().isEmpty() ? List.of() : List.of(Finding.of(
+						Finding.Kind.CUT_OFF, null, this.time.now(),
+						"the group has not answered for nearly the session timeout, so another instance may own the partitions. No record starts here until it answers; check the network and the brokers, and whether this process has paused")));
 		}
 	}
 
@@ -606,16 +606,17 @@ public final class Consumers implements ConsumerHost {
 
 	@Override
 	public CompletableFuture<GroupDescription> describeGroup() {
-		return this.group.get();
+		return this.queue.cluster().groups().apply(this.queue.group());
 	}
 
 	@Override
 	public void readerOpened(@Nullable RuntimeException error) {
 		if (error != null) {
-			this.findings.reportFailedCheck("reader", "records in side and schedule topics are not read", error);
+			this.queue.findings()
+				.reportFailedCheck("reader", "records in side and schedule topics are not read", error);
 		}
 		else {
-			this.findings.report("reader", List.of());
+			this.queue.findings().report("reader", List.of());
 		}
 	}
 

@@ -3,7 +3,6 @@ package io.queuestarter.internal.engine.queue;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Executor;
@@ -34,7 +33,6 @@ import io.queuestarter.internal.engine.admission.MaxAgeRule;
 import io.queuestarter.internal.engine.admission.NeighbourRule;
 import io.queuestarter.internal.engine.consumer.ConsumerProxyHandler;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
-import io.queuestarter.internal.engine.consumer.host.LogBounds;
 import io.queuestarter.internal.engine.consumer.host.OffsetReset;
 import io.queuestarter.internal.engine.consumer.intake.IntakeCounts;
 import io.queuestarter.internal.engine.consumer.membership.StaticMembers;
@@ -42,7 +40,6 @@ import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.copies.KafkaCopyWriter;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
-import io.queuestarter.internal.engine.delivery.range.ByteBudget;
 import io.queuestarter.internal.engine.journal.RecordJournal;
 import io.queuestarter.internal.engine.queue.limits.Limits;
 import io.queuestarter.internal.engine.queue.runtime.ClusterAccess;
@@ -185,11 +182,6 @@ public final class Queue {
 		return engines().stream().flatMap((engine) -> Stream.ofNullable(engine.parts().maxAge()));
 	}
 
-	/** Whether no handler may run yet, because the application is not ready. */
-	public boolean awaitsApplication() {
-		return this.consumers.awaitsApplication();
-	}
-
 	/** How long checks should wait, so that the queues of the process start quickly. */
 	public Duration untilFirstRecords() {
 		return this.runtime.untilFirstRecords();
@@ -262,24 +254,6 @@ public final class Queue {
 
 	public boolean hasByteInterceptors() {
 		return this.consumers.hasByteInterceptors();
-	}
-
-	/** Whether the application's rebalance listener can move the queue's position. */
-	public boolean maySeek() {
-		return this.consumers.maySeek();
-	}
-
-	/** Sets the log bounds that the broker reported. */
-	public void logs(Map<TopicPartition, LogBounds> bounds) {
-		this.consumers.logs(bounds);
-	}
-
-	/**
-	 * Sets the end offsets of the partitions that are not fetched, so that their lag
-	 * still grows.
-	 */
-	public void ends(Map<TopicPartition, Long> offsets) {
-		this.consumers.ends(offsets);
 	}
 
 	/**
@@ -362,13 +336,6 @@ public final class Queue {
 	/** Those of one partition, or null unless this instance has it. */
 	public @Nullable OpenRecords recordsOf(TopicPartition partition) {
 		return records().stream().filter((records) -> records.partition().equals(partition)).findAny().orElse(null);
-	}
-
-	/**
-	 * Bytes of unsettled records, over all partitions.
-	 */
-	public ByteBudget bytes() {
-		return this.lanes.bytes();
 	}
 
 	/**

@@ -166,10 +166,6 @@ public final class QueueFigures {
 		return this.lanes.engines().stream().anyMatch(LaneEngine::isShortOfProcessors);
 	}
 
-	public int consumerCount() {
-		return this.consumers.count();
-	}
-
 	/**
 	 * Whether the partitions of this instance have no unfinished records, apart from
 	 * those scheduled for later. Also true without partitions.

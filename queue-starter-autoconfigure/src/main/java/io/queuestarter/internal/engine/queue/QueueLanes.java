@@ -259,7 +259,10 @@ public final class QueueLanes {
 		return this.copyWriter;
 	}
 
-	ByteBudget bytes() {
+	/**
+	 * Bytes of unsettled records, over all partitions.
+	 */
+	public ByteBudget bytes() {
 		return this.bytes;
 	}
 

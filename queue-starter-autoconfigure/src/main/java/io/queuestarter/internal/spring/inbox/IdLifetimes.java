@@ -52,7 +52,7 @@ public record IdLifetimes(Supplier<? extends Collection<Queue>> queues,
 	public List<IdLifetime> get() {
 		Collection<Queue> all = this.queues.get();
 		// Until then, the application may still be registering its queues.
-		if (all.stream().noneMatch((queue) -> queue.isStarted() && !queue.awaitsApplication())) {
+		if (all.stream().noneMatch((queue) -> queue.isStarted() && !queue.consumers().awaitsApplication())) {
 			return List.of();
 		}
 		List<IdLifetime> lifetimes = new ArrayList<>();

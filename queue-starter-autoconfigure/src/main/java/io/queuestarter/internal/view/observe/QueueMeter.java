@@ -58,7 +58,7 @@ public enum QueueMeter {
 	KEYS_DEFERRED("keys.deferred", Kind.GAUGE, sum((view) -> view.deferred().keys())),
 
 	/** Size of the records polled but not settled, without those of side topics. */
-	BUFFERED_BYTES("buffered.size", Kind.GAUGE, "bytes", (queue) -> queue.bytes().held()),
+	BUFFERED_BYTES("buffered.size", Kind.GAUGE, "bytes", (queue) -> queue.lanes().bytes().held()),
 
 	/**
 	 * Records that wait in memory for a retry, the end of a pause, or the limit of a busy

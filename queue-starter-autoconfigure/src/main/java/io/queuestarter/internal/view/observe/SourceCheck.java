@@ -43,7 +43,7 @@ final class SourceCheck {
 		Map<KafkaCluster, String> unreachable = new HashMap<>();
 		for (Queue queue : queues) {
 			if (queue.state() != QueueState.STOPPED && queue.state() != QueueState.FAILED
-					&& !queue.awaitsApplication()) {
+					&& !queue.consumers().awaitsApplication()) {
 				KafkaCluster cluster = queue.cluster();
 				String knownProblem = unreachable.get(cluster);
 				try {

@@ -69,7 +69,7 @@ public final class IdleInstanceCheck {
 		return queue.partitions()
 			.stream()
 			.filter((view) -> sources.contains(view.partition().topic()))
-			.count() <= (long) sources.size() * queue.figures().consumerCount();
+			.count() <= (long) sources.size() * queue.consumers().count();
 	}
 
 	private static String cureOnOneInstance(Queue queue) {

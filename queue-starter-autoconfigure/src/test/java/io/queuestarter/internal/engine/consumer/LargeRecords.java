@@ -56,7 +56,7 @@ public final class LargeRecords {
 			long largest = awaitSteady(queue);
 			app.hold.countDown();
 			while (app.handled.get() < count) {
-				largest = Math.max(largest, queue.bytes().held());
+				largest = Math.max(largest, queue.lanes().bytes().held());
 				app.more.await(10, TimeUnit.MILLISECONDS);
 			}
 			System.out.println("Handled " + count + " records, held up to " + largest + " bytes");
@@ -72,7 +72,7 @@ public final class LargeRecords {
 		long bytes = -1;
 		int same = 0;
 		while (same < 20) {
-			long now = queue.bytes().held();
+			long now = queue.lanes().bytes().held();
 			same = (now == bytes && now > 0) ? same + 1 : 0;
 			bytes = now;
 			never.await(100, TimeUnit.MILLISECONDS);

@@ -290,7 +290,7 @@ final class SimulatedProcess {
 
 	void checkIdle() {
 		Map<String, Long> held = new HashMap<>();
-		held.put("bytes", this.queue.bytes().held());
+		held.put("bytes", this.queue.lanes().bytes().held());
 		held.put("waiting", (long) this.queue.figures().buffered());
 		held.put("turn", (long) this.queue.figures().waitingForTurn());
 		held.put("in flight", (long) this.queue.figures().inFlight());

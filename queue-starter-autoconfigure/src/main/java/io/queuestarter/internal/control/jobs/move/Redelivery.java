@@ -81,7 +81,7 @@ public final class Redelivery implements AutoCloseable {
 	public Redelivery(Queue queue, boolean isBeforeWaiting) {
 		this.queue = queue;
 		this.isBeforeWaiting = isBeforeWaiting;
-		this.bytes = isBeforeWaiting ? new ByteBudget(queue.bytes().limit(), NO_OP) : queue.bytes();
+		this.bytes = isBeforeWaiting ? new ByteBudget(queue.lanes().bytes().limit(), NO_OP) : queue.lanes().bytes();
 		this.startedNanos = queue.time().nanoTime();
 	}
 
@@ -99,7 +99,7 @@ public final class Redelivery implements AutoCloseable {
 		if (state != QueueState.RUNNING && state != QueueState.STARTING && !paused && !mayStore) {
 			return "queue is " + state;
 		}
-		if (this.queue.awaitsApplication()) {
+		if (this.queue.consumers().awaitsApplication()) {
 			return "application is not ready";
 		}
 		if (!this.queue.pausesAndLimits().areKnown()) {

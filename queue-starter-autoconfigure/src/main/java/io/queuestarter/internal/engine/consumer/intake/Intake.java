@@ -114,17 +114,15 @@ public final class Intake {
 		this.capacityListener = capacityListener;
 	}
 
-	/** Sets who knows the {@link CopyMark} for the commits of a topic. */
-	public void markCopiesWith(Function<String, CopyMark> marks) {
-		this.copyMarks = marks;
-	}
-
 	/**
-	 * Sets who knows the marks of pauses for the commits of a partition. It returns
-	 * {@code null} while they are unknown.
+	 * Sets who knows the marks for the commits of a partition.
+	 * @param copies is asked with the topic
+	 * @param pauses returns {@code null} while the pauses are unknown
 	 */
-	public void markPausesWith(Function<TopicPartition, @Nullable List<PauseMark>> marks) {
-		this.pauseMarks = marks;
+	public void markWith(Function<String, CopyMark> copies,
+			Function<TopicPartition, @Nullable List<PauseMark>> pauses) {
+		this.copyMarks = copies;
+		this.pauseMarks = pauses;
 	}
 
 	/** Sets who chooses the strategies. Call it before the first partition begins. */
@@ -153,8 +151,7 @@ public final class Intake {
 		this.partitions.put(partition, owned);
 		this.flowControl.put(owned.reader());
 		// With a gap or a backlog in the log, the main consumer starts at the new
-		// records, not
-		// at the commit.
+		// records, not at the commit.
 		if (progress.watermark() != ranges.last().ledger().watermark()) {
 			requireSeek(owned);
 		}
