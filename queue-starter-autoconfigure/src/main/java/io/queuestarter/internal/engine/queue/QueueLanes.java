@@ -143,8 +143,8 @@ public final class QueueLanes {
 		return new PartitionUnblocker(
 				new BacklogStrategies.Settings(this.settings.properties().ordering(), this.settings.deferring(),
 						this.settings.readsLetters(), mayReread),
-				lanes, refetcher, new QueuedSurplus(lanes, this.admission.surplusRule(), this.copyWriter, nowNanos),
-				moveLogLimit, nowNanos);
+				lanes, refetcher, new QueuedSurplus(lanes, this.admission.surplusRule(), this.copyWriter), moveLogLimit,
+				nowNanos);
 	}
 
 	/** Creates the sorter by which a new consumer submits its records to the lanes. */

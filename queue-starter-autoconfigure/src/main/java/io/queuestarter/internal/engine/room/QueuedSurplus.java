@@ -31,7 +31,7 @@ public final class QueuedSurplus {
 
 	private final CopyWriter copyWriter;
 
-	public QueuedSurplus(List<Lane> lanes, SurplusRule rule, CopyWriter copyWriter, long nowNanos) {
+	public QueuedSurplus(List<Lane> lanes, SurplusRule rule, CopyWriter copyWriter) {
 		this.lanes = lanes;
 		this.rule = rule;
 		this.copyWriter = copyWriter;

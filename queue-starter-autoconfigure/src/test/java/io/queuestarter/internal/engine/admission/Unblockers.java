@@ -24,8 +24,8 @@ public final class Unblockers {
 		SurplusRule rule = new SurplusRule(new SlowLanes(lanes, 0, time), false, (topic) -> false);
 		return new PartitionUnblocker(
 				new BacklogStrategies.Settings(Ordering.UNORDERED, Deferring.UNSUPPORTED, false, () -> true), lanes,
-				new Refetcher(Readers.NONE, 0, 0, 0, new LostRecords(""), time),
-				new QueuedSurplus(lanes, rule, null, time.nanoTime()), new LogLimit(time::nanoTime), time.nanoTime());
+				new Refetcher(Readers.NONE, 0, 0, 0, new LostRecords(""), time), new QueuedSurplus(lanes, rule, null),
+				new LogLimit(time::nanoTime), time.nanoTime());
 	}
 
 }
