@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
@@ -23,6 +22,8 @@ import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.view.observe.QueueHealth;
 import io.queuestarter.internal.view.observe.QueuesHealth;
+
+import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * A Spring Boot application of a test, connected to the embedded broker.
@@ -70,7 +71,8 @@ public final class QueueApp implements AutoCloseable {
 
 	/** Health of a queue. */
 	public QueueHealth health(String queue) {
-		return Objects.requireNonNull(bean(QueuesHealth.class).byQueue().get(queue));
+		assertThat(bean(QueuesHealth.class).components()).containsValue(queue);
+		return bean(QueuesHealth.class).of(queue);
 	}
 
 	/**

@@ -46,16 +46,12 @@ public record PartitionRecords(String partition, long committed, long next, long
 
 	public static @Nullable PartitionRecords of(Queue queue, String partition, GroupContents contents) {
 		Group group = contents.group();
-		OpenRecords open = queue.records()
-			.stream()
-			.filter((records) -> records.partition().toString().equals(partition))
-			.findAny()
-			.orElse(null);
 		PartitionView view = queue.partitions()
 			.stream()
 			.filter((each) -> each.partition().toString().equals(partition))
 			.findAny()
 			.orElse(null);
+		OpenRecords open = (view != null) ? queue.recordsOf(view.partition()) : null;
 		if (open == null || view == null) {
 			return fromReport(queue, contents, group.partitions().get(partition));
 		}

@@ -169,8 +169,7 @@ public final class DeadLetterActions {
 		Instant expires = queue.time().brokerNow().plus(PlanId.VALIDITY);
 		PlanId id = new PlanId(queue.id(), expires, parameters, Objects.requireNonNull(plan.request().ends()));
 		return new WebEndpointResponse<>(Planned.of(MistakenComment.warning(request), plan, id.text(), expires,
-				needsConfirmation(request) ? confirmation(queue, request) : null,
-				JournalMergeResults.areKnown(queue, request.target(), this.reports)));
+				confirmation(queue, request), JournalMergeResults.areKnown(queue, request.target(), this.reports)));
 	}
 
 	private WebEndpointResponse<GivenUp> giveUp(Queue queue, ActionParameters parameters, String by) {
@@ -228,9 +227,26 @@ public final class DeadLetterActions {
 		JobRequest request = new JobRequest(action, filter, target(queue, action, target), rate, max, edit, null,
 				nameOf(user), parameters.reason(), options);
 		if (asksToGoFirst) {
-			OrderedMerge.checkOption(queue, request);
+			requireAbleToGoFirst(queue, request);
 		}
 		return request;
+	}
+
+	/** Rejects an explicit {@code beforeWaiting} where it could not keep its promise. */
+	private static void requireAbleToGoFirst(Queue queue, JobRequest request) {
+		if (request.action() == JobAction.PURGE || request.target().kind() != JobTarget.Kind.HANDLER) {
+			throw cannotGoFirst("omit it unless letters go to the handler");
+		}
+		if (!queue.settings().properties().isOrdered() || !queue.topics().sideTopics().areConfigured()) {
+			throw cannotGoFirst("omit it unless the queue has ordering and a side topic");
+		}
+		if (request.options().tryFirst() != 0) {
+			throw cannotGoFirst("omit either it or tryFirst, because no letter runs while the queue is paused");
+		}
+	}
+
+	private static InvalidParameterException cannotGoFirst(String advice) {
+		return new InvalidParameterException(JobOptions.BEFORE_WAITING, "true", List.of(advice));
 	}
 
 	private JobTarget target(Queue queue, JobAction action, String text) {
@@ -249,22 +265,16 @@ public final class DeadLetterActions {
 		};
 	}
 
-	private static boolean needsConfirmation(JobRequest request) {
-		return request.action() == JobAction.PURGE || request.isOfAll();
-	}
-
 	private @Nullable Problem checkConfirmation(Queue queue, JobRequest request, @Nullable String confirm) {
-		if (!needsConfirmation(request)) {
+		String expected = confirmation(queue, request);
+		if (expected == null || expected.equals(confirm)) {
 			return null;
 		}
-		String expected = confirmation(queue, request);
 		String warning = MistakenComment.warning(request);
 		String detail = (request.action() == JobAction.PURGE) ? "A purge is final."
 				: "Without a filter, the action applies to all dead letters.";
-		return expected.equals(confirm) ? null
-				: new Problem("queue/confirm", "Please confirm", 409,
-						(warning != null) ? warning + " " + detail : detail,
-						"Send \"confirm\": \"" + expected + "\" to continue.", List.of(expected));
+		return new Problem("queue/confirm", "Please confirm", 409, (warning != null) ? warning + " " + detail : detail,
+				"Send \"confirm\": \"" + expected + "\" to continue.", List.of(expected));
 	}
 
 	/**
@@ -272,8 +282,12 @@ public final class DeadLetterActions {
 	 * topic, or the queue's id if several topics are affected. If records would be
 	 * deleted, it starts with {@code delete}. So a script written to mark dead letters as
 	 * resolved never deletes them.
+	 * @return null unless the request is a purge, or has no filter
 	 */
-	private static String confirmation(Queue queue, JobRequest request) {
+	private static @Nullable String confirmation(Queue queue, JobRequest request) {
+		if (request.action() != JobAction.PURGE && !request.isOfAll()) {
+			return null;
+		}
 		String topic = request.filter().topic();
 		Set<String> topics = queue.topics().deadLetters();
 		String name = (topic != null) ? topic : (topics.size() == 1) ? topics.iterator().next() : queue.id();

@@ -73,35 +73,22 @@ public final class QueueAudit implements JobListener {
 	}
 
 	void publishGiveUp(String queue, int records, String by, @Nullable String reason) {
-		Map<String, @Nullable Object> data = new LinkedHashMap<>();
-		data.put("queue", queue);
-		data.put("records", records);
-		putIfKnown(data, "reason", reason);
-		this.publisher.publishEvent(new AuditApplicationEvent(new AuditEvent(by, "QUEUE_GIVEN_UP", data)));
+		publish("QUEUE_GIVEN_UP", by, dataOf("queue", queue, "records", records, "reason", reason));
 	}
 
 	void publishCommand(String type, String queue, String target, String by, @Nullable String reason,
 			@Nullable String duration) {
-		Map<String, @Nullable Object> data = new LinkedHashMap<>();
-		data.put("queue", queue);
-		putIfKnown(data, "target", target.isEmpty() ? null : target);
-		putIfKnown(data, "reason", reason);
-		putIfKnown(data, "duration", duration);
-		this.publisher.publishEvent(new AuditApplicationEvent(new AuditEvent(by, type, data)));
+		publish(type, by, dataOf("queue", queue, "target", target.isEmpty() ? null : target, "reason", reason,
+				"duration", duration));
 	}
 
 	/** Leaves out the key, because audit events have other readers than payloads. */
 	void publishKeyAction(String type, String queue, KeyPlan plan, Command command) {
-		Map<String, @Nullable Object> data = new LinkedHashMap<>();
-		data.put("queue", queue);
-		data.put("target",
-				(plan.partition() != null) ? plan.partition() + "@" + plan.firstOffset() + "-" + plan.lastOffset()
-						: KeyList.KeyAction.FAILING_KEYS);
-		data.put("keys", plan.keys());
-		data.put("records", plan.records());
-		data.put("estimated", plan.estimated());
-		data.put("reason", command.reason());
-		publish(type, command.by(), data);
+		String target = (plan.partition() != null)
+				? plan.partition() + "@" + plan.firstOffset() + "-" + plan.lastOffset()
+				: KeyList.KeyAction.FAILING_KEYS;
+		publish(type, command.by(), dataOf("queue", queue, "target", target, "keys", plan.keys(), "records",
+				plan.records(), "estimated", plan.estimated(), "reason", command.reason()));
 	}
 
 	/**
@@ -109,47 +96,35 @@ public final class QueueAudit implements JobListener {
 	 * applies again.
 	 */
 	void publishLimitChange(String queue, String setting, @Nullable String value, QueueCommands.Request request) {
-		Map<String, @Nullable Object> data = new LinkedHashMap<>();
-		data.put("queue", queue);
-		data.put("setting", setting);
-		putIfKnown(data, "value", value);
-		putIfKnown(data, "target", request.target());
-		putIfKnown(data, "reason", request.reason());
-		putIfKnown(data, "duration", request.duration());
-		this.publisher.publishEvent(new AuditApplicationEvent(
-				new AuditEvent(request.by(), (value != null) ? "QUEUE_LIMIT_SET" : "QUEUE_LIMIT_RESET", data)));
+		publish((value != null) ? "QUEUE_LIMIT_SET" : "QUEUE_LIMIT_RESET", request.by(),
+				dataOf("queue", queue, "setting", setting, "value", value, "target", request.target(), "reason",
+						request.reason(), "duration", request.duration()));
 	}
 
 	private static Map<String, @Nullable Object> dataOf(JobView job) {
-		Map<String, @Nullable Object> data = new LinkedHashMap<>();
-		data.put("job", job.id());
-		data.put("queue", job.queue());
-		data.put("action", job.action().name());
 		// Applications log these events, and a filter may have any text.
 		Map<String, Object> filter = new LinkedHashMap<>(job.filter());
 		filter.replaceAll((name, value) -> (value instanceof String text)
 				? Text.oneLine(Text.shortened(text, JobView.MAX_CONDITION_LENGTH)) : value);
-		data.put("filter", filter);
-		data.put("status", job.status().name());
-		data.put("moved", job.moved());
-		data.put("failedAgain", job.failedAgain());
-		data.put("skipped", job.skipped());
-		data.put("failed", job.failed());
-		putIfKnown(data, "target", job.target());
-		putIfKnown(data, "reason", job.reason());
-		putIfKnown(data, "edited", job.edited());
-		putIfKnown(data, "lastError", job.lastError());
-		return data;
+		return dataOf("job", job.id(), "queue", job.queue(), "action", job.action().name(), "filter", filter, "status",
+				job.status().name(), "moved", job.moved(), "failedAgain", job.failedAgain(), "skipped", job.skipped(),
+				"failed", job.failed(), "target", job.target(), "reason", job.reason(), "edited", job.edited(),
+				"lastError", job.lastError());
 	}
 
 	private void publish(String type, @Nullable String by, Map<String, @Nullable Object> data) {
 		this.publisher.publishEvent(new AuditApplicationEvent(new AuditEvent((by != null) ? by : "", type, data)));
 	}
 
-	private static void putIfKnown(Map<String, @Nullable Object> data, String name, @Nullable Object value) {
-		if (value != null) {
-			data.put(name, value);
+	/** Takes alternating names and values, and leaves out null values. */
+	private static Map<String, @Nullable Object> dataOf(@Nullable Object... parts) {
+		Map<String, @Nullable Object> data = new LinkedHashMap<>();
+		for (int index = 0; index < parts.length; index += 2) {
+			if (parts[index + 1] != null) {
+				data.put(String.valueOf(parts[index]), parts[index + 1]);
+			}
 		}
+		return data;
 	}
 
 }

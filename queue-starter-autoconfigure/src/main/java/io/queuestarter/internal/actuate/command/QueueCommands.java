@@ -97,9 +97,11 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 		String reason = request.requiredReason();
 		Instant now = queue.time().brokerNow();
 		if (action == Action.END_SEARCH) {
-			return new WebEndpointResponse<>(
-					answer.apply(executeOnAllInstances(queue, request.shortLivedCommand(action, Command.SEARCH, now),
-							"QUEUE_SEARCH_ENDED", "Partitions whose search has ended: %d.")));
+			request.requireWholeQueue();
+			Command end = new Command(action, Command.SEARCH, now, now.plus(GroupCommands.SHORT_VALIDITY), request.by(),
+					reason);
+			return new WebEndpointResponse<>(answer.apply(
+					executeOnAllInstances(queue, end, "QUEUE_SEARCH_ENDED", "Partitions whose search has ended: %d.")));
 		}
 		if (action == Action.RETRY_ALL) {
 			request.requireWholeQueue();
@@ -473,12 +475,6 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 
 		String targetOrEmpty() {
 			return (this.target != null) ? this.target : "";
-		}
-
-		/** Creates a command for the whole queue that expires after a few seconds. */
-		Command shortLivedCommand(Action action, String name, Instant now) {
-			requireWholeQueue();
-			return new Command(action, name, now, now.plus(GroupCommands.SHORT_VALIDITY), this.by, requiredReason());
 		}
 
 		void requireWholeQueue() {

@@ -77,14 +77,10 @@ public final class GroupContents implements KeyVerdict.Contents {
 		if (id == null || offset < 0 || !this.contents.shown()) {
 			return null;
 		}
-		for (OpenRecords open : this.queue.records()) {
-			Delivery own = open.partition().equals(id) ? open.find(offset) : null;
-			ConsumerRecord<byte[], byte[]> content = (own != null) ? own.record() : null;
-			if (content != null) {
-				return content;
-			}
-		}
-		return this.lookup.find(ReadAccess.of(this.queue), id, offset, this.deadline);
+		OpenRecords open = this.queue.recordsOf(id);
+		Delivery own = (open != null) ? open.find(offset) : null;
+		ConsumerRecord<byte[], byte[]> content = (own != null) ? own.record() : null;
+		return (content != null) ? content : this.lookup.find(ReadAccess.of(this.queue), id, offset, this.deadline);
 	}
 
 	/**

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.slf4j.Logger;
@@ -65,6 +66,11 @@ public final class ActiveFindings {
 		}
 		before.forEach((finding) -> LOGGER.info("{}: cleared", subject(finding)));
 		this.current.put(check, now);
+	}
+
+	/** Replaces the findings of a check with one for each text, for the whole queue. */
+	public void report(String check, Finding.Kind kind, Stream<String> texts) {
+		report(check, texts.map((text) -> Finding.of(kind, null, this.time.now(), text)).toList());
 	}
 
 	/** Reports that a check could not run, so the state that it checks is unknown. */

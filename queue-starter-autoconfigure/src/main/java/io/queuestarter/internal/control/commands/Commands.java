@@ -282,11 +282,7 @@ public final class Commands {
 		this.queue.findings()
 			.report("missing topics", missingTopics().stream().map((note) -> note.finding(this.queue)).toList());
 		this.queue.findings()
-			.report("unreadable commands",
-					this.store.unreadable()
-						.map((text) -> Finding.of(Finding.Kind.STATE_UNREADABLE, null, this.time.now(), text))
-						.stream()
-						.toList());
+			.report("unreadable commands", Finding.Kind.STATE_UNREADABLE, this.store.unreadable().stream());
 	}
 
 	/**

@@ -35,6 +35,9 @@ public final class Doctor {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(Doctor.class);
 
+	/** From this difference to the brokers' clock, records run too early or late. */
+	private static final Duration CLOCK_TOLERANCE = Duration.ofSeconds(10);
+
 	private final Queues queues;
 
 	/** Confined to the task that calls {@link #check()}. */
@@ -82,15 +85,18 @@ public final class Doctor {
 
 	/** Runs the checks that need no request, and whose result should show soon. */
 	public void checkClockAndHeaders(Queue queue) {
-		ClockCheck.report(queue);
-		CrashCheck.reportHeapLimit(queue);
+		Duration skew = queue.time().skew();
 		queue.findings()
-			.report("headers",
-					queue.lanes()
-						.missingHeaders()
-						.stream()
-						.map((text) -> Finding.of(Kind.HEADER_MISSING, null, this.time.now(), text))
-						.toList());
+			.report("clock", (skew.abs().compareTo(CLOCK_TOLERANCE) < 0) ? List.of()
+					: List.of(Finding.of(Kind.CLOCK_SKEW, null, queue.time().brokerNow(), describe(skew))));
+		queue.findings().report("heap", Kind.HEAP_LIMIT, queue.lanes().heapProblem().stream());
+		queue.findings().report("headers", Kind.HEADER_MISSING, queue.lanes().missingHeaders().stream());
+	}
+
+	private static String describe(Duration skew) {
+		return "the clock of an instance is " + skew.abs().plusMillis(500).toSeconds() + " s "
+				+ (skew.isNegative() ? "behind" : "ahead of")
+				+ " that of the brokers. Scheduled and delayed records follow the instance's clock; synchronize the hosts";
 	}
 
 	/**
@@ -208,7 +214,7 @@ public final class Doctor {
 					"the application has paused " + (paused.contains("") ? "the queue" : "partitions")
 							+ " on one or more instances. Only the application can resume its listener container"));
 		}
-		findings.addAll(CrashCheck.findings(queue));
+		findings.addAll(PartitionCheck.crashSearches(queue));
 		findings.addAll(unloggedFindings(queue));
 		// If the broker is unreachable, findings about unknown state add nothing.
 		boolean isConnected = findings.stream().noneMatch((finding) -> finding.kind() == Kind.BROKER);

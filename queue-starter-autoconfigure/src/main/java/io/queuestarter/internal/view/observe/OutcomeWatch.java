@@ -189,11 +189,7 @@ public final class OutcomeWatch {
 						+ (this.queue.servedLanes().isEmpty() ? "" : " in lane " + part.getKey().lane())))
 			.or(() -> all.fails(share) ? Optional.of(all.failureText("")) : Optional.empty());
 		this.isFailing = text.isPresent();
-		this.queue.findings()
-			.report("outcomes",
-					text.map((found) -> Finding.of(Finding.Kind.RECORDS_FAILING, null, this.queue.time().now(), found))
-						.stream()
-						.toList());
+		this.queue.findings().report("outcomes", Finding.Kind.RECORDS_FAILING, text.stream());
 	}
 
 	private void countExpired(long now) {

@@ -6,9 +6,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
+import org.apache.kafka.common.TopicPartition;
+
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.base.finding.Finding.Kind;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
+import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.consumer.snapshot.StallReason;
 import io.queuestarter.internal.engine.deferred.DeferralObstacle;
@@ -56,6 +59,24 @@ final class PartitionCheck {
 			}
 		}
 		return findings;
+	}
+
+	/**
+	 * Explains to operators why a partition is slow after its owners have crashed
+	 * repeatedly: the records that may be the cause run a few at a time, or wait.
+	 */
+	static List<Finding> crashSearches(Queue queue) {
+		List<TopicPartition> searched = queue.records()
+			.stream()
+			.filter(OpenRecords::hasSuspects)
+			.map(OpenRecords::partition)
+			.toList();
+		return queue.partitions()
+			.stream()
+			.filter((view) -> searched.contains(view.partition()) && view.head() != null)
+			.map((view) -> finding(Kind.CRASH_SEARCH, view, view.watermark(), view.unmovedSince(),
+					"its owners crashed repeatedly, so suspects run a few at a time or wait; the log has the details. If no record was the cause, use endpoint queues, action end-search"))
+			.toList();
 	}
 
 	/**

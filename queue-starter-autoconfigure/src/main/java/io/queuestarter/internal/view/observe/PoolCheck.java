@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.control.Queues;
@@ -61,8 +62,7 @@ public final class PoolCheck {
 		Signs own = this.signs.computeIfAbsent(queue, (first) -> new Signs());
 		own.missed = 0;
 		if (++own.seen == CHECKS) {
-			queue.findings()
-				.report(CHECK, List.of(Finding.of(Finding.Kind.POOL_EXHAUSTED, null, queue.time().now(), text)));
+			queue.findings().report(CHECK, Finding.Kind.POOL_EXHAUSTED, Stream.of(text));
 		}
 	}
 

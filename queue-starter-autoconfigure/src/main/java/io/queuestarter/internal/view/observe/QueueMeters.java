@@ -5,6 +5,7 @@ import java.util.EnumSet;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
@@ -149,47 +150,25 @@ public final class QueueMeters implements MeterBinder {
 		for (QueueMeter meter : QueueMeter.values()) {
 			meter.measure().register(queue, tags, registry);
 		}
-		FunctionCounter.builder(RECORDS, queue, (current) -> current.outcomes().acknowledgedCount())
-			.tags("queue", queue.id(), "outcome", "acked", "reason", "none")
-			.register(registry);
-		bindCopied(queue, Kind.SIDE, "side_topic", registry);
-		bindCopied(queue, Kind.FORWARD, "forwarded", registry);
-		FunctionCounter.builder(RECORDS, queue, (current) -> current.admission().skipped())
-			.tags("queue", queue.id(), "outcome", "skipped", "reason", "none")
-			.register(registry);
-		FunctionCounter.builder(RECORDS, queue, (current) -> current.figures().skippedAsTooOld())
-			.tags("queue", queue.id(), "outcome", "skipped", "reason", DeadLetterReason.TOO_OLD.tag())
-			.register(registry);
-		for (DeadLetterReason reason : DeadLetterReason.values()) {
-			FunctionCounter.builder(RECORDS, queue, (current) -> current.copyWriter().counts().published(reason))
-				.tags("queue", queue.id(), "outcome", "dlq", "reason", reason.tag())
-				.register(registry);
-		}
+		bindRecords(queue, tags, registry);
 		ScrapedCounts<WaitReason> waiting = new ScrapedCounts<>((scraped) -> scraped.figures().waiting());
 		for (WaitReason reason : EnumSet.complementOf(EnumSet.of(WaitReason.UNKNOWN))) {
-			Gauge.builder(WAITING, queue, (current) -> waiting.of(current, reason))
-				.tags("queue", queue.id(), "reason", reason.name().toLowerCase(Locale.ROOT))
-				.register(registry);
+			gauge(WAITING, (current) -> waiting.of(current, reason)).register(queue,
+					tags.and("reason", reason.name().toLowerCase(Locale.ROOT)), registry);
 		}
-		Gauge.builder(WANTED_CONCURRENCY, queue, this.doctor::wantedConcurrency)
-			.tag("queue", queue.id())
-			.register(registry);
-		Gauge.builder(WANTED_INSTANCES, queue, this.doctor::wantedInstances)
-			.tag("queue", queue.id())
-			.register(registry);
-		Gauge.builder(DLQ_DEPTH, queue, this::depth).tag("queue", queue.id()).register(registry);
-		Gauge.builder(DLQ_OLDEST_AGE, queue, this::oldestAge)
-			.baseUnit("seconds")
-			.tag("queue", queue.id())
-			.register(registry);
+		gauge(WANTED_CONCURRENCY, this.doctor::wantedConcurrency).register(queue, tags, registry);
+		gauge(WANTED_INSTANCES, this.doctor::wantedInstances).register(queue, tags, registry);
+		gauge(DLQ_DEPTH, this::depth).register(queue, tags, registry);
+		new Measure<>(DLQ_OLDEST_AGE, Measure.Kind.GAUGE, "seconds", this::oldestAge).register(queue, tags, registry);
 		ScrapedCounts<Finding.Kind> findings = new ScrapedCounts<>(this::countFindings);
 		for (Finding.Kind kind : Finding.Kind.values()) {
-			Gauge.builder(FINDINGS, queue, (current) -> findings.of(current, kind))
-				.tags("queue", queue.id(), "kind", kind.tag())
-				.register(registry);
+			gauge(FINDINGS, (current) -> findings.of(current, kind)).register(queue, tags.and("kind", kind.tag()),
+					registry);
 		}
-		bindLatest(queue, "processed", OutcomeCounts::processed, registry);
-		bindLatest(queue, "failed", OutcomeCounts::failed, registry);
+		gauge(LATEST_RECORDS, (current) -> this.latest.apply(current).processed()).register(queue,
+				tags.and("outcome", "processed"), registry);
+		gauge(LATEST_RECORDS, (current) -> this.latest.apply(current).failed()).register(queue,
+				tags.and("outcome", "failed"), registry);
 		bindJobs(queue.id(), registry);
 		queue.engines().forEach((engine) -> bindWait(engine, tags, registry));
 		queue.servedLanes().forEach((lane) -> bind(lane, tags.and("lane", lane.name()), registry));
@@ -209,13 +188,6 @@ public final class QueueMeters implements MeterBinder {
 		}
 	}
 
-	private void bindLatest(Queue queue, String outcome, ToDoubleFunction<OutcomeCounts> count,
-			MeterRegistry registry) {
-		Gauge.builder(LATEST_RECORDS, queue, (current) -> count.applyAsDouble(this.latest.apply(current)))
-			.tags("queue", queue.id(), "outcome", outcome)
-			.register(registry);
-	}
-
 	private void bindJobs(String queue, MeterRegistry registry) {
 		Gauge.builder(JOBS_ACTIVE, this.jobs, (current) -> current.active(queue))
 			.tag("queue", queue)
@@ -230,10 +202,26 @@ public final class QueueMeters implements MeterBinder {
 		}
 	}
 
-	private static void bindCopied(Queue queue, Kind kind, String outcome, MeterRegistry registry) {
-		FunctionCounter.builder(RECORDS, queue, (current) -> current.copyWriter().counts().copied(kind))
-			.tags("queue", queue.id(), "outcome", outcome, "reason", "none")
-			.register(registry);
+	private static void bindRecords(Queue queue, Tags tags, MeterRegistry registry) {
+		BiConsumer<Tags, ToDoubleFunction<Queue>> bind = (outcome,
+				count) -> FunctionCounter.builder(RECORDS, queue, count).tags(tags.and(outcome)).register(registry);
+		bind.accept(outcome("acked", "none"), (current) -> current.outcomes().acknowledgedCount());
+		bind.accept(outcome("side_topic", "none"), (current) -> current.copyWriter().counts().copied(Kind.SIDE));
+		bind.accept(outcome("forwarded", "none"), (current) -> current.copyWriter().counts().copied(Kind.FORWARD));
+		bind.accept(outcome("skipped", "none"), (current) -> current.admission().skipped());
+		bind.accept(outcome("skipped", DeadLetterReason.TOO_OLD.tag()),
+				(current) -> current.figures().skippedAsTooOld());
+		for (DeadLetterReason reason : DeadLetterReason.values()) {
+			bind.accept(outcome("dlq", reason.tag()), (current) -> current.copyWriter().counts().published(reason));
+		}
+	}
+
+	private static Tags outcome(String outcome, String reason) {
+		return Tags.of("outcome", outcome, "reason", reason);
+	}
+
+	private static Measure<Queue> gauge(String name, ToDoubleFunction<Queue> value) {
+		return new Measure<>(name, Measure.Kind.GAUGE, null, value);
 	}
 
 	private double depth(Queue queue) {

@@ -47,17 +47,6 @@ public final class QueuesHealth {
 			.orElseGet(() -> new QueueHealth(QueueHealth.UP, Map.of("state", QueueState.STOPPED)));
 	}
 
-	private static boolean isDown(Queue queue) {
-		return queue.state() == QueueState.FAILED;
-	}
-
-	/** Health of each queue, by its id. */
-	public Map<String, QueueHealth> byQueue() {
-		Map<String, QueueHealth> health = new TreeMap<>();
-		this.queues.all().forEach((queue) -> health.put(queue.id(), health(queue)));
-		return health;
-	}
-
 	private QueueHealth health(Queue queue) {
 		Map<String, Object> details = new LinkedHashMap<>();
 		details.put("state", queue.state());
@@ -75,7 +64,7 @@ public final class QueuesHealth {
 		if (!findings.isEmpty()) {
 			details.put("findings", findings);
 		}
-		return new QueueHealth(isDown(queue) ? QueueHealth.DOWN : QueueHealth.UP, details);
+		return new QueueHealth((queue.state() == QueueState.FAILED) ? QueueHealth.DOWN : QueueHealth.UP, details);
 	}
 
 	/**

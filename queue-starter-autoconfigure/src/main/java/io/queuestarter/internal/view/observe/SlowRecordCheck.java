@@ -19,7 +19,7 @@ final class SlowRecordCheck {
 
 	static List<Finding> findings(Queue queue) {
 		// A full pool makes some calls slow, and more slots would make that worse.
-		if (queue.findings().all().stream().anyMatch((finding) -> finding.kind() == Finding.Kind.POOL_EXHAUSTED)) {
+		if (queue.findings().has(Finding.Kind.POOL_EXHAUSTED)) {
 			return List.of();
 		}
 		for (LaneEngine lane : queue.engines()) {

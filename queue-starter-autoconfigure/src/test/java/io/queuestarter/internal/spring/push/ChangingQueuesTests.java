@@ -91,7 +91,7 @@ class ChangingQueuesTests {
 			assertThat(this.service.bodies("/changed")).hasSizeGreaterThanOrEqualTo(10);
 			assertThat(this.service.bodies("/steady")).hasSize(600);
 			assertThat(first.queue("steady")).isSameAs(steady);
-			assertThat(first.bean(QueuesHealth.class).byQueue()).containsOnlyKeys("steady", "changing", "coming");
+			assertThat(first.bean(QueuesHealth.class).components()).containsOnlyKeys("steady", "changing", "coming");
 			assertThat(first.bean(MeterRegistry.class).getMeters())
 				.noneMatch((meter) -> "leaving".equals(meter.getId().getTag("queue")));
 			assertThat(threads).isPositive();

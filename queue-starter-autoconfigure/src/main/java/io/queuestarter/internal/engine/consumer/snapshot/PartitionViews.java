@@ -138,9 +138,10 @@ public final class PartitionViews implements PollStep {
 	private PartitionView view(OwnedPartition partition) {
 		PartitionRanges ranges = partition.ranges();
 		RangeReader reader = partition.reader();
-		LogBounds log = this.queue.logBounds(partition.id()).withEndAtLeast(fetchedEnd(partition.id()));
+		Fetched fetched = fetched(partition.id());
+		LogBounds log = this.queue.logBounds(partition.id()).withEndAtLeast(fetched.end());
 		// Without a record so far, the ledger has no watermark.
-		long next = (ranges.watermark() >= 0) ? ranges.watermark() : position(partition.id());
+		long next = (ranges.watermark() >= 0) ? ranges.watermark() : fetched.position();
 		long delay = reader.nanosUntilDue(this.time);
 		int tracked = (int) ranges.sum((range) -> range.ledger().tracked());
 		boolean isBehind = tracked > 0 || !ranges.backlogs().isEmpty() || (log.end() > next && delay == 0);
@@ -229,30 +230,25 @@ public final class PartitionViews implements PollStep {
 	}
 
 	/**
-	 * Offset to fetch next, or {@link Long#MAX_VALUE} if it is not known yet. The lag is
-	 * checked first, because the consumer would ask the broker for an unknown position,
-	 * and could swallow a wakeup.
+	 * The lag is checked first, because the consumer would ask the broker for an unknown
+	 * position, and could swallow a wakeup.
 	 */
-	private long position(TopicPartition partition) {
+	private Fetched fetched(TopicPartition partition) {
 		try {
-			return this.consumer.currentLag(partition).isPresent() ? this.consumer.position(partition, Duration.ZERO)
-					: Long.MAX_VALUE;
+			OptionalLong lag = this.consumer.currentLag(partition);
+			if (lag.isPresent()) {
+				long position = this.consumer.position(partition, Duration.ZERO);
+				return new Fetched(position, position + lag.getAsLong());
+			}
 		}
 		catch (KafkaException | IllegalStateException ex) {
 			LOGGER.debug("Position in '{}' is unknown", partition, ex);
-			return Long.MAX_VALUE;
 		}
+		return new Fetched(Long.MAX_VALUE, -1);
 	}
 
-	private long fetchedEnd(TopicPartition partition) {
-		try {
-			OptionalLong lag = this.consumer.currentLag(partition);
-			return lag.isPresent() ? lag.getAsLong() + this.consumer.position(partition, Duration.ZERO) : -1;
-		}
-		catch (KafkaException | IllegalStateException ex) {
-			LOGGER.debug("Log end of '{}' is unknown", partition, ex);
-			return -1;
-		}
+	/** The offset to fetch next, and the end of the log, as the consumer knows them. */
+	private record Fetched(long position, long end) {
 	}
 
 }

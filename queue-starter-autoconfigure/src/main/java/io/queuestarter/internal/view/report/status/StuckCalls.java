@@ -6,8 +6,8 @@ import java.util.Comparator;
 import java.util.List;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
-import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
@@ -44,8 +44,7 @@ public record StuckCalls(int count, List<Call> oldest) {
 
 		static Call of(Attempt attempt, long nowNanos) {
 			Delivery delivery = attempt.delivery();
-			Origin copied = delivery.copiedFrom();
-			return new Call(delivery.source() + "@" + ((copied != null) ? copied.offset() : delivery.offset()),
+			return new Call(delivery.source() + "@" + DeliveryOrder.sourceOffsetOf(delivery),
 					Duration.ofNanos(nowNanos - attempt.openedNanos()).truncatedTo(ChronoUnit.MILLIS),
 					attempt.stack()
 						.stream()
