@@ -67,6 +67,7 @@ public final class Admission {
 		this.surplusRule = new SurplusRule(new SlowLanes(lanes, admissionSettings.defaultLane(), time), isOrdered,
 				copyWriter::isFailing);
 		this.secondCopies = new SecondCopyRule(time);
+		ScheduleRules schedule = new ScheduleRules(isOrdered, admissionSettings.hasNoRate(), this::retryCutOff, time);
 		// @formatter:off
 		add(admissionSettings.neighbours(),                                                 Kind.SOURCE);
 		add(new OtherGroupRule(admissionSettings.group()),                                  Kind.SIDE, Kind.SCHEDULED);
@@ -83,15 +84,11 @@ public final class Admission {
 		}
 		add(new FailOverRule(settings.zone(), time),                             Kind.SOURCE, Kind.SIDE);
 		if (admissionSettings.followsSchedules()) {
-			add(new ScheduleRule(isOrdered, time),                               Kind.SOURCE);
+			add(schedule::inSourceTopic,                                         Kind.SOURCE);
 		}
-		add(new RetryNowRule(true, isOrdered, this::retryCutOff, time),          Kind.SCHEDULED);
-		add(new RetryNowRule(false, isOrdered, this::retryCutOff, time),         Kind.SIDE);
-		add(new CountdownRule(isOrdered, time),                                  Kind.SCHEDULED);
-		add(new DueRule(isOrdered, time),                                        Kind.SIDE);
-		add(new DueRule(false, time),                                            Kind.SCHEDULED, Kind.DEAD_LETTER);
-		add(new MoveToOwnerRule(() -> true, !isOrdered, time),                         Kind.SCHEDULED);
-		add(new MoveToOwnerRule(() -> isOrdered || admissionSettings.hasNoRate().getAsBoolean(), false, time), Kind.DEAD_LETTER);
+		add(schedule::inScheduleTopic,                                           Kind.SCHEDULED);
+		add(schedule::inSideTopic,                                               Kind.SIDE);
+		add(schedule::inDeadLetterTopic,                                         Kind.DEAD_LETTER);
 		add(this.surplusRule,                                                        Kind.SOURCE);
 		// @formatter:on
 	}
@@ -126,9 +123,11 @@ public final class Admission {
 		for (Rule rule : Objects.requireNonNull(this.rules.get(delivery.range().role().kind()))) {
 			AdmissionDecision decision = rule.check(delivery, record, lane);
 			if (decision != null) {
-				this.skipped.add((decision instanceof AdmissionDecision.Skip skip && skip.count() == null) ? 1 : 0);
-				if (decision instanceof AdmissionDecision.Skip && rule instanceof ForeignLaneRule) {
-					this.copyWriter.journal().add(delivery, RecordEvent.Kind.OTHER_LANE);
+				if (AdmissionDecision.SKIP.equals(decision)) {
+					this.skipped.increment();
+					if (rule instanceof ForeignLaneRule) {
+						this.copyWriter.journal().add(delivery, RecordEvent.Kind.OTHER_LANE);
+					}
 				}
 				delivery.setOutOfLine(true);
 				decision.apply(delivery, lane.parkedRecords(), this.copyWriter);

@@ -31,7 +31,7 @@ record FailOverRule(Zone zone, TimeSource time) implements Rule {
 		long sent = delivery.range().role().original(record).timestamp();
 		long due = Math.min(sent, now) + this.zone.failOverAfter().toMillis();
 		boolean mustWait = due > now && due >= Schedule.dueMillis(record, this.time);
-		return mustWait ? new AdmissionDecision.WaitUntil(WaitReason.ZONE, due) : null;
+		return mustWait ? AdmissionDecision.waitUntil(WaitReason.ZONE, due) : null;
 	}
 
 }

@@ -52,8 +52,8 @@ record ForeignLaneRule(String group, Lanes lanes, Foreign onUnknown, Routes rout
 					(action == Foreign.SKIP) ? "skips" : "holds", delivery, valueIn(record));
 		}
 		return switch (action) {
-			case SKIP -> new AdmissionDecision.Skip();
-			case HOLD -> new AdmissionDecision.Keep(WaitReason.FOREIGN_LANE);
+			case SKIP -> AdmissionDecision.SKIP;
+			case HOLD -> AdmissionDecision.keep(WaitReason.FOREIGN_LANE);
 			case DEAD_LETTER, FORWARD -> move(delivery, context.lane(), isUnknown ? ": " + valueIn(record) : "");
 		};
 	}
@@ -71,10 +71,10 @@ record ForeignLaneRule(String group, Lanes lanes, Foreign onUnknown, Routes rout
 				? new Destination(Destination.Kind.FORWARD,
 						forwardTopic.replace("{topic}", delivery.source().topic()).replace("{lane}", lane))
 				: this.routes.deadLetter(delivery);
-		return (destination != null) ? new AdmissionDecision.Move(destination,
+		return (destination != null) ? AdmissionDecision.move(destination,
 				new Failure(DeadLetterReason.FOREIGN_LANE, 0,
 						new QueueException("Lane '" + lane + "' is not served here" + detail, null)),
-				Delivery.NOT_KNOWN) : new AdmissionDecision.Keep(WaitReason.FOREIGN_LANE);
+				Delivery.NOT_KNOWN) : AdmissionDecision.keep(WaitReason.FOREIGN_LANE);
 	}
 
 }

@@ -111,7 +111,7 @@ public final class MaxAgeRule implements RecordHolder {
 				|| mustEndInTurn(delivery)) {
 			return null;
 		}
-		return new AdmissionDecision.Expire(rule);
+		return (tooOld, parkedRecords, copyWriter) -> rule.expire(tooOld);
 	}
 
 	/**
@@ -151,7 +151,7 @@ public final class MaxAgeRule implements RecordHolder {
 	}
 
 	/** Ends a queued record that is too old, or lets it wait for the inbox. */
-	void expire(Delivery delivery) {
+	private void expire(Delivery delivery) {
 		InboxQuestions questions = this.inbox;
 		if (questions != null) {
 			questions.add(delivery);

@@ -80,7 +80,7 @@ public final class NeighbourRule implements Rule {
 						"'{}' matches the topic pattern of group '{}', but a queue of another group writes to it; its records are skipped",
 						record.topic(), this.group);
 			}
-			return new AdmissionDecision.Skip();
+			return AdmissionDecision.SKIP;
 		}
 		if (this.reads != null && !hasPassed(record.topic()) && this.passed.add(record.topic())) {
 			this.onFirstRecord.accept(record.topic());

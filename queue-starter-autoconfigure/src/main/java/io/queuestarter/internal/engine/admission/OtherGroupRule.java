@@ -41,7 +41,7 @@ final class OtherGroupRule implements Rule {
 		if (this.shared.add(record.topic())) {
 			LOGGER.info("'{}' contains records of other consumer groups, which are skipped", record.topic());
 		}
-		return new AdmissionDecision.Skip();
+		return AdmissionDecision.SKIP;
 	}
 
 }

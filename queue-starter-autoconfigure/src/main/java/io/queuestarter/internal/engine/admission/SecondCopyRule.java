@@ -62,8 +62,11 @@ final class SecondCopyRule implements Rule {
 		Origin origin = Objects.requireNonNullElseGet(delivery.copiedFrom(), () -> Origin.at(record));
 		Identity identity = new Identity(delivery.source(), origin.offset(), origin.timestamp(), due,
 				31 * Arrays.hashCode(record.key()) + Arrays.hashCode(record.value()));
-		return isFirst(identity, delivery) ? null : new AdmissionDecision.Skip(
-				() -> LOGGER.debug("Skipped {}, a second copy of {}@{}", delivery, delivery.source(), origin.offset()));
+		return isFirst(identity, delivery) ? null : (second, parkedRecords, copyWriter) -> {
+			if (second.settle(DeliveryState.QUEUED)) {
+				LOGGER.debug("Skipped {}, a second copy of {}@{}", second, second.source(), origin.offset());
+			}
+		};
 	}
 
 	private synchronized boolean isFirst(Identity identity, Delivery delivery) {

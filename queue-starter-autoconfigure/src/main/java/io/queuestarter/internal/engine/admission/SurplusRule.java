@@ -71,7 +71,7 @@ public record SurplusRule(SlowLanes slowLanes, boolean isOrdered, Predicate<Stri
 		}
 		Destination side = lane.routes().side(delivery);
 		return (side != null && !this.isFailing.test(side.topic()))
-				? new AdmissionDecision.Move(side, Failure.NONE, nowNanos) : null;
+				? AdmissionDecision.move(side, Failure.NONE, nowNanos) : null;
 	}
 
 }

@@ -16,7 +16,7 @@ record UnreadableRule() implements Rule {
 
 	@Override
 	public @Nullable AdmissionDecision check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
-		return CopyFormat.isReadable(record) ? null : new AdmissionDecision.Keep(WaitReason.UNREADABLE);
+		return CopyFormat.isReadable(record) ? null : AdmissionDecision.keep(WaitReason.UNREADABLE);
 	}
 
 }
