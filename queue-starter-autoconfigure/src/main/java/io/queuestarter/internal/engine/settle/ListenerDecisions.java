@@ -41,7 +41,6 @@ public final class ListenerDecisions {
 		this.failedRecords = failedRecords;
 		this.parkedRecords = parkedRecords;
 		this.outcomes = outcomes;
-		applier.onUnfinished(outcomes::unfinished);
 	}
 
 	/**
@@ -132,7 +131,7 @@ public final class ListenerDecisions {
 	 * its work were rolled back.
 	 */
 	public void rejectPartlyCommitted(Attempt attempt, Throwable error) {
-		this.outcomes.partlyCommitted(attempt);
+		this.outcomes.note(attempt, RecordEvent.Kind.PARTLY_COMMITTED);
 		if (this.decidesFailures) {
 			deadLetter(attempt, error, DeadLetterReason.NACK, 1);
 		}
@@ -200,7 +199,9 @@ public final class ListenerDecisions {
 	 * returned.
 	 */
 	public void acknowledgedLater(Attempt attempt) {
-		this.outcomes.acknowledgedLater(attempt);
+		if (attempt.notes().acknowledge()) {
+			this.outcomes.note(attempt, RecordEvent.Kind.ACKNOWLEDGED);
+		}
 	}
 
 	/**
@@ -208,7 +209,7 @@ public final class ListenerDecisions {
 	 * another record may be the cause.
 	 */
 	public void failedInBatch(Attempt attempt) {
-		this.outcomes.failedInBatch(attempt);
+		this.outcomes.note(attempt, RecordEvent.Kind.BATCH_FAILED);
 	}
 
 	private static boolean isAwaited(Attempt attempt) {

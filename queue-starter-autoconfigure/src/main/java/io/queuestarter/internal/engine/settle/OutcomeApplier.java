@@ -18,11 +18,10 @@ final class OutcomeApplier {
 
 	private final Consumer<Throwable> onFatalError;
 
-	/** Set before the queue starts. */
-	private Consumer<Attempt> unfinishedListener = (attempt) -> {
-	};
+	private final Outcomes outcomes;
 
-	OutcomeApplier(Dispatcher<Delivery> dispatcher, Consumer<Throwable> onFatalError) {
+	OutcomeApplier(Dispatcher<Delivery> dispatcher, Outcomes outcomes, Consumer<Throwable> onFatalError) {
+		this.outcomes = outcomes;
 		this.dispatcher = dispatcher;
 		this.onFatalError = onFatalError;
 	}
@@ -55,7 +54,7 @@ final class OutcomeApplier {
 		try {
 			consequence.run();
 			if (attempt.delivery().state() != DeliveryState.SETTLED && !attempt.delivery().awaitsResult()) {
-				this.unfinishedListener.accept(attempt);
+				this.outcomes.unfinished(attempt);
 			}
 		}
 		catch (Throwable ex) {
@@ -81,11 +80,6 @@ final class OutcomeApplier {
 		finally {
 			delivery.release();
 		}
-	}
-
-	/** Sets the listener for each attempt that has failed or was cancelled. */
-	void onUnfinished(Consumer<Attempt> listener) {
-		this.unfinishedListener = listener;
 	}
 
 }

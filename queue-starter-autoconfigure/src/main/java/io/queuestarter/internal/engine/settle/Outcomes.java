@@ -111,18 +111,9 @@ public final class Outcomes {
 		return attempt.hasNotes() ? attempt.delivery().hasReachedListener() : attempt.delivery().hasPassedFilters();
 	}
 
-	void failedInBatch(Attempt attempt) {
-		this.journal.add(attempt.delivery(), RecordEvent.Kind.BATCH_FAILED);
-	}
-
-	void partlyCommitted(Attempt attempt) {
-		this.journal.add(attempt.delivery(), RecordEvent.Kind.PARTLY_COMMITTED);
-	}
-
-	void acknowledgedLater(Attempt attempt) {
-		if (attempt.notes().acknowledge()) {
-			this.journal.add(attempt.delivery(), RecordEvent.Kind.ACKNOWLEDGED);
-		}
+	/** Adds an event to the journal that no counter shows. */
+	void note(Attempt attempt, RecordEvent.Kind kind) {
+		this.journal.add(attempt.delivery(), kind);
 	}
 
 	void retried() {

@@ -85,7 +85,7 @@ public final class Settler implements AttemptResultListener {
 			Dispatcher<Delivery> dispatcher, ConcurrencyLimit concurrencyLimit, ParkedRecords parkedRecords,
 			StuckHandlers stuckHandlers, Outcomes outcomes, TimeSource time, Consumer<Throwable> onFatalError) {
 		this.dispatcher = dispatcher;
-		this.applier = new OutcomeApplier(dispatcher, onFatalError);
+		this.applier = new OutcomeApplier(dispatcher, outcomes, onFatalError);
 		this.parkedRecords = parkedRecords;
 		this.stuckHandlers = stuckHandlers;
 		this.interventions = new RecordInterventions(routes, copyWriter, this.applier, parkedRecords, stuckHandlers,

@@ -66,9 +66,10 @@ class FatalErrorTests {
 
 	@Test
 	void decisionCannotBeCarriedOut() {
-		new OutcomeApplier(this.lane.dispatcher, this.lane.onFatalError).applyResult(this.attempt, () -> {
-			throw this.error;
-		});
+		new OutcomeApplier(this.lane.dispatcher, this.lane.outcomes, this.lane.onFatalError).applyResult(this.attempt,
+				() -> {
+					throw this.error;
+				});
 
 		assertStopped();
 		assertThat(this.lane.observed(this.attempt)).isEqualTo(AttemptOutcome.CANCELLED);
