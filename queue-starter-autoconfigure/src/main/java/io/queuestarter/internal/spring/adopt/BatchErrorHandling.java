@@ -4,6 +4,7 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -29,7 +30,6 @@ import io.queuestarter.internal.engine.handler.Failures;
 import io.queuestarter.internal.engine.handler.TransactionGuard;
 import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.settle.ListenerDecisions;
-import io.queuestarter.internal.spring.adopt.ErrorHandlerRule.Next;
 
 /**
  * Applies the error handler of a batch {@code @KafkaListener} that runs as a queue. The
@@ -59,24 +59,24 @@ record BatchErrorHandling(BatchAcknowledgingConsumerAwareMessageListener<Object,
 		}
 		Batch batch = new Batch(records, acknowledgment);
 		Runnable call = () -> this.listener.onMessage(batch.list(), acknowledgment, consumer);
-		Next next;
+		Optional<Duration> delay;
 		do {
 			try {
 				call.run();
 				return;
 			}
 			catch (RuntimeException ex) {
-				next = handle(ex, batch, Objects.requireNonNull(consumer), call);
+				delay = handle(ex, batch, Objects.requireNonNull(consumer), call);
 			}
 		}
-		while (next instanceof Next.Retry retry && !batch.attempts().isEmpty()
-				&& waitOf(batch).sleepOrPostpone(retry.delay()));
+		while (delay.isPresent() && !batch.attempts().isEmpty() && waitOf(batch).sleepOrPostpone(delay.get()));
 	}
 
-	private Next handle(RuntimeException error, Batch batch, Consumer<?, ?> consumer, Runnable call) {
+	/** Returns the delay before the next call; empty if none follows. */
+	private Optional<Duration> handle(RuntimeException error, Batch batch, Consumer<?, ?> consumer, Runnable call) {
 		if (isEndedByQueue(batch) || Failures.chain(error).stream().anyMatch(AttemptEndedException.class::isInstance)) {
 			waitOf(batch).postponeRecords();
-			return new Next.End();
+			return Optional.empty();
 		}
 		OptionalInt index = indexNamedBy(error, batch);
 		return index.isPresent() ? failedAt(index.getAsInt(), batch, error, consumer)
@@ -102,7 +102,7 @@ record BatchErrorHandling(BatchAcknowledgingConsumerAwareMessageListener<Object,
 	}
 
 	/** Settles the records before a failed one, and applies the rule to that one. */
-	private Next failedAt(int index, Batch batch, RuntimeException error, Consumer<?, ?> consumer) {
+	private Optional<Duration> failedAt(int index, Batch batch, RuntimeException error, Consumer<?, ?> consumer) {
 		this.rule.settings().listeners().forEach((each) -> each.failedDelivery(batch.polled(), error, 1));
 		Attempt attempt = batch.attempts().get(index);
 		ConsumerRecord<?, ?> record = batch.list().get(index);
@@ -111,20 +111,22 @@ record BatchErrorHandling(BatchAcknowledgingConsumerAwareMessageListener<Object,
 			this.lane.decisions().failedInBatch(attempt);
 		}
 		batch.settleFirst(this.isAtomic ? 0 : index);
-		if (this.rule.handle(attempt, record, error, consumer, this.lane.decisions()) instanceof Next.Retry retry) {
+		Optional<Duration> delay = this.rule.handle(attempt, record, error, consumer, this.lane.decisions());
+		if (delay.isPresent()) {
 			this.lane.decisions().failedCall(attempt, error);
-			return retry;
+			return delay;
 		}
 		// The record was recovered or dead-lettered, so the others run at once.
 		batch.call().omit(attempt);
-		return new Next.Retry(Duration.ZERO);
+		return Optional.of(Duration.ZERO);
 	}
 
 	/**
 	 * Lets the real error handler retry the whole batch, which is possible because it
 	 * keeps no state for that.
 	 */
-	private Next failedAsWhole(Batch batch, RuntimeException first, Consumer<?, ?> consumer, Runnable call) {
+	private Optional<Duration> failedAsWhole(Batch batch, RuntimeException first, Consumer<?, ?> consumer,
+			Runnable call) {
 		ListenerDecisions decisions = this.lane.decisions();
 		batch.attempts().stream().findFirst().ifPresent((attempt) -> decisions.failedCall(attempt, first));
 		AtomicReference<RuntimeException> lastError = new AtomicReference<>(first);
@@ -154,7 +156,7 @@ record BatchErrorHandling(BatchAcknowledgingConsumerAwareMessageListener<Object,
 		catch (KafkaException ex) {
 			LOGGER.debug("The error handler was stopped, or has logged that its recoverer failed; the batch runs again",
 					ex);
-			return new Next.Retry(ErrorHandlerRule.MIN_DELAY);
+			return Optional.of(ErrorHandlerRule.MIN_DELAY);
 		}
 		if (!hasSucceeded.get() && isEndedByQueue(batch)) {
 			waitOf(batch).postponeRecords();
@@ -167,7 +169,7 @@ record BatchErrorHandling(BatchAcknowledgingConsumerAwareMessageListener<Object,
 						decisions);
 			}
 		}
-		return new Next.End();
+		return Optional.empty();
 	}
 
 	/**

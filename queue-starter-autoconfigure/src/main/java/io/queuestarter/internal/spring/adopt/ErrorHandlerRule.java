@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.WeakHashMap;
 import java.util.concurrent.TimeUnit;
 
@@ -139,8 +140,9 @@ final class ErrorHandlerRule {
 	 * a retry is the back-off, but at least the time that Spring Kafka would need to
 	 * fetch the record again, so that a short outage uses up the attempts no faster than
 	 * for a plain listener.
+	 * @return that delay; empty if no further call follows
 	 */
-	Next handle(Attempt attempt, ConsumerRecord<?, ?> record, Exception error, Consumer<?, ?> consumer,
+	Optional<Duration> handle(Attempt attempt, ConsumerRecord<?, ?> record, Exception error, Consumer<?, ?> consumer,
 			ListenerDecisions decisions) {
 		FailedRecord failed = this.records.computeIfAbsent(attempt.delivery(),
 				(delivery) -> new FailedRecord(delivery.history().attempts(),
@@ -149,7 +151,7 @@ final class ErrorHandlerRule {
 			long delay = nextDelay(failed, record, error);
 			if (delay != BackOffExecution.STOP) {
 				long lag = consumer.currentLag(attempt.delivery().range().partition()).orElse(0);
-				return new Next.Retry(Duration.ofMillis(Math.max(delay,
+				return Optional.of(Duration.ofMillis(Math.max(delay,
 						failed.refetch.nextMillis(lag, TimeUnit.NANOSECONDS.toMillis(attempt.openedNanos())))));
 			}
 			boolean isRecovered = recover(failed, record, error, consumer);
@@ -157,12 +159,12 @@ final class ErrorHandlerRule {
 				logFinalFailure(attempt, error);
 			}
 			giveUp(attempt, error, isRecovered, failed.attempts, decisions);
-			return new Next.End();
+			return Optional.empty();
 		}
 		catch (RuntimeException ex) {
 			this.failedRecoveries.warn(LOGGER, "The error handler failed for {} with {}; the record runs again",
 					attempt.toString(), Errors.describe(ex));
-			return new Next.Retry(MIN_DELAY);
+			return Optional.of(MIN_DELAY);
 		}
 	}
 
@@ -259,19 +261,6 @@ final class ErrorHandlerRule {
 			}
 			throw ex;
 		}
-	}
-
-	/** What follows a failed call. */
-	sealed interface Next {
-
-		/** The listener is called again. */
-		record Retry(Duration delay) implements Next {
-		}
-
-		/** No further call follows. */
-		record End() implements Next {
-		}
-
 	}
 
 	/**

@@ -262,10 +262,8 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 			ForwardedRecord.addHeader(record, this.inbox.recordOf(attempt, attempt),
 					this.inbox.ids().identityRule().group());
 		}
-		if (this.rule.handle(attempt, record, error, consumer,
-				this.lane.decisions()) instanceof ErrorHandlerRule.Next.Retry retry) {
-			this.lane.decisions().retry(attempt, error, retry.delay());
-		}
+		this.rule.handle(attempt, record, error, consumer, this.lane.decisions())
+			.ifPresent((delay) -> this.lane.decisions().retry(attempt, error, delay));
 	}
 
 }

@@ -45,10 +45,11 @@ record WatchedFilter(RecordFilterStrategy<Object, Object> delegate) implements R
 	@Override
 	public boolean filter(ConsumerRecord<Object, Object> record) {
 		WatchedCall call = WatchedCall.current().orElse(null);
-		boolean drops = (call != null)
-				? (!call.hasPassed(record) && this.delegate.filter(record) && !call.overrulesDrop(record))
-				: this.delegate.filter(record);
-		reportPassed(drops ? List.of() : List.of(record));
+		if (call == null) {
+			return this.delegate.filter(record);
+		}
+		boolean drops = !call.hasPassed(record) && this.delegate.filter(record) && !call.overrulesDrop(record);
+		call.passed(drops ? List.of() : List.of(record));
 		return drops;
 	}
 
@@ -71,10 +72,6 @@ record WatchedFilter(RecordFilterStrategy<Object, Object> delegate) implements R
 	@Override
 	public boolean ignoreEmptyBatch() {
 		return this.delegate.ignoreEmptyBatch();
-	}
-
-	private static void reportPassed(List<ConsumerRecord<Object, Object>> passed) {
-		WatchedCall.current().ifPresent((call) -> call.passed(passed));
 	}
 
 }
