@@ -22,11 +22,10 @@ import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.internal.autoconfigure.settings.PushConfiguration;
 import io.queuestarter.internal.autoconfigure.startup.LibraryVersion;
 import io.queuestarter.internal.engine.queue.Queue;
-import io.queuestarter.internal.spring.push.Endpoints;
-import io.queuestarter.internal.spring.push.Endpoints.Service;
 import io.queuestarter.internal.spring.push.Protocol;
 import io.queuestarter.internal.spring.push.PushExtension;
 import io.queuestarter.internal.spring.push.PushHandler;
+import io.queuestarter.internal.spring.push.PushHandler.Service;
 import io.queuestarter.internal.spring.push.PushUrl;
 import io.queuestarter.internal.spring.push.RequestHeaders;
 import io.queuestarter.setting.QueueProperties.Lane;
@@ -143,7 +142,7 @@ final class PushHandlers {
 			.map((lane) -> lane.settings().properties().timeout())
 			.max(Comparator.naturalOrder())
 			.orElseThrow();
-		return Endpoints.handler(outgoing, service, lanes, certificates(push.sslBundle()), timeout);
+		return new PushHandler(outgoing, service, lanes, certificates(push.sslBundle()), timeout);
 	}
 
 	/**

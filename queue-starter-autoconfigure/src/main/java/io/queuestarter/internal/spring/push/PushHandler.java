@@ -1,5 +1,7 @@
 package io.queuestarter.internal.spring.push;
 
+import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
@@ -7,8 +9,11 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.ssl.SslBundle;
 
 import io.queuestarter.QueueContext;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptContext;
@@ -25,7 +30,7 @@ public final class PushHandler implements AutoCloseable {
 
 	private final Route route;
 
-	private final Map<String, Route> laneRoutes;
+	private final Map<String, Route> laneRoutes = new HashMap<>();
 
 	/**
 	 * Sends the requests that had to wait for a token. It has at most one thread, which
@@ -34,10 +39,25 @@ public final class PushHandler implements AutoCloseable {
 	private final Executor sendExecutor = new ThreadPoolExecutor(0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(),
 			Connections::newThread);
 
-	PushHandler(RequestHeaders requestHeaders, Route route, Map<String, Route> laneRoutes) {
+	/**
+	 * Creates the handler, which connects with its first record.
+	 * @param service where records go, unless their lane has a service
+	 * @param lanes services of single lanes
+	 * @param certificates returns the current SSL bundle, or {@code null} for the
+	 * certificates of the JVM
+	 * @param timeout longest timeout of the queue and its lanes
+	 */
+	public PushHandler(RequestHeaders requestHeaders, Service service, Map<String, Service> lanes,
+			Supplier<@Nullable SslBundle> certificates, Duration timeout) {
 		this.requestHeaders = requestHeaders;
-		this.route = route;
-		this.laneRoutes = laneRoutes;
+		this.route = routeTo(service, certificates, timeout);
+		lanes.forEach((lane, ofLane) -> this.laneRoutes.put(lane, routeTo(ofLane, certificates, timeout)));
+	}
+
+	private static Route routeTo(Service service, Supplier<@Nullable SslBundle> certificates, Duration timeout) {
+		PushUrl url = service.url();
+		return new Route((Protocol.of(url.uri()) == Protocol.GRPC) ? GrpcEndpoint.of(url, certificates, timeout)
+				: new HttpEndpoint(url, certificates), service.additions());
 	}
 
 	/** Sends a record. The result completes when the service has processed it. */
@@ -56,8 +76,18 @@ public final class PushHandler implements AutoCloseable {
 		this.laneRoutes.values().forEach((ofLane) -> ofLane.endpoint().close());
 	}
 
+	/**
+	 * A service that gets records.
+	 *
+	 * @param url its address, with scheme {@code http}, {@code https}, {@code grpc} or
+	 * {@code grpcs}
+	 * @param additions add further headers to its requests
+	 */
+	public record Service(PushUrl url, List<RequestAddition> additions) {
+	}
+
 	/** An endpoint with what is added to its requests, such as its access token. */
-	record Route(Endpoint endpoint, List<RequestAddition> additions) {
+	private record Route(Endpoint endpoint, List<RequestAddition> additions) {
 	}
 
 }
