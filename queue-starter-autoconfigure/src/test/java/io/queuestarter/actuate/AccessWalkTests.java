@@ -187,9 +187,11 @@ class AccessWalkTests {
 	private void prepare() {
 		// A key is listed if a record waits behind its first.
 		IntStream.of(0, 1, 2, 3, 4, 4).forEach((key) -> send(this.topic, key));
+		// The others only ask for a delay, so no action on failing keys covers them.
+		Broker.send(this.topic, "5-" + CARD, "fails");
 		IntStream.range(0, 4).forEach((key) -> send(this.refunds, key));
 		DeadLetter.await(this.refunds, 4);
-		QueueApp.eventually().until(() -> jmx("queues", "detail").at("/summary/retryWaiting").asInt() == 5);
+		QueueApp.eventually().until(() -> jmx("queues", "detail").at("/summary/retryWaiting").asInt() == 6);
 		cards().holdsLetters = true;
 		JsonNode started = jmx("queuedlq", "act", "action", "merge", "offsets", "0@0", "dryRun", "false");
 		this.job = "queuejobs/" + started.at("/job/id").asString();
@@ -463,6 +465,9 @@ class AccessWalkTests {
 
 		@QueueListener(id = "cards", topics = "${topic}", groupId = "${topic}", ordering = "key")
 		void charge(String value) {
+			if (value.equals("fails")) {
+				throw new IllegalStateException("Closed: " + CARD);
+			}
 			this.calls.incrementAndGet();
 			throw new QueueRetryException(Duration.ofMinutes(30), new IllegalStateException("Locked: " + CARD));
 		}
