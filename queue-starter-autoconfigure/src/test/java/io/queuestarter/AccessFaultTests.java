@@ -110,13 +110,13 @@ class AccessFaultTests {
 			assertThat(retries(output)).as("log lines about it").isLessThanOrEqualTo(limit);
 			assertThat(queue.state()).isEqualTo(QueueState.RUNNING);
 			assertThat(app.bean(Handlers.class).count(guarded)).isEqualTo(10);
-			assertThat(app.queue("open").figures().pollProblem()).isNull();
+			assertThat(app.queue("open").consumers().pollProblem()).isNull();
 
 			cluster.ask((admin) -> admin.deleteAcls(denied.stream().map(AclBinding::toFilter).toList()).all());
 
 			awaitHandled(app, guarded, 20);
 			QueueApp.eventually()
-				.until(() -> queue.figures().pollProblem() == null && queue.figures().commitProblem() == null);
+				.until(() -> queue.consumers().pollProblem() == null && queue.consumers().commitProblem() == null);
 			assertThat(details(app, "guarded")).doesNotContainKey("pollProblem");
 			assertThat(app.bean(Handlers.class).runs.values()).containsOnly(1);
 		}
@@ -144,7 +144,7 @@ class AccessFaultTests {
 
 			awaitHandled(app, open, 20);
 			awaitHandled(app, guarded, 20);
-			QueueApp.eventually().until(() -> app.queue("guarded").figures().pollProblem() == null);
+			QueueApp.eventually().until(() -> app.queue("guarded").consumers().pollProblem() == null);
 			assertThat(app.queue("open").state()).isEqualTo(QueueState.RUNNING);
 			assertThat(app.bean(Handlers.class).runs.values()).containsOnly(1);
 		}

@@ -149,7 +149,7 @@ class FreshFirstBrokerTests {
 			RigService.patiently()
 				.until(() -> Broker.committedSum(topic, topic) == Broker.end(new TopicPartition(topic, 0)));
 			assertThat(booked).hasSize(2_001).doesNotHaveDuplicates();
-			assertThat(app.queue(Charges.ID).intakeCounts().lost().total()).isZero();
+			assertThat(app.queue(Charges.ID).lanes().intakeCounts().lost().total()).isZero();
 		}
 	}
 
@@ -185,7 +185,7 @@ class FreshFirstBrokerTests {
 				.deleteRecords(Map.of(new TopicPartition(topic, 0), RecordsToDelete.beforeOffset(5_900)))
 				.all());
 			RigService.patiently().until(() -> Broker.committedSum(topic, topic) == 6_001);
-			assertThat(app.queue(Charges.ID).intakeCounts().lost().total()).isPositive()
+			assertThat(app.queue(Charges.ID).lanes().intakeCounts().lost().total()).isPositive()
 				.isEqualTo(6_001 - service.requests().size());
 		}
 	}

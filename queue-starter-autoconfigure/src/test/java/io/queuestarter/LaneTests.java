@@ -53,7 +53,7 @@ class LaneTests {
 
 			assertThat(handler.handled).hasSize(500).allMatch((value) -> Integer.parseInt(value.substring(6)) % 2 == 0);
 			assertThat(handler.lanes).containsOnly("prod");
-			assertThat(app.queue("lanes").admission().skipped()).isEqualTo(250);
+			assertThat(app.queue("lanes").lanes().admission().skipped()).isEqualTo(250);
 			assertThat(app.queue("lanes").copyWriter().counts().published()).isEqualTo(250);
 		}
 	}

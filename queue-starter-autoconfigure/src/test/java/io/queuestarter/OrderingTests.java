@@ -198,7 +198,7 @@ class OrderingTests {
 				QueueApp.eventually()
 					.until(() -> isShutdown || !first.queue("ordered").figures().stuckCalls().isEmpty());
 				QueueApp.eventually().during(Duration.ofSeconds(8)).until(next.calls::isEmpty);
-				assertThat(isShutdown || first.queue("ordered").figures().pollProblem() == null).isTrue();
+				assertThat(isShutdown || first.queue("ordered").consumers().pollProblem() == null).isTrue();
 				old.hold.release();
 
 				QueueApp.eventually().until(() -> Broker.committedSum(topic, topic) == 4);

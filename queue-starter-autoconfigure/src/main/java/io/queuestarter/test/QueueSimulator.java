@@ -244,7 +244,7 @@ public final class QueueSimulator implements AutoCloseable {
 			.find(id)
 			.orElseThrow(() -> new IllegalArgumentException("There is no queue '" + id + "'; the ids are "
 					+ this.context.getBean(Queues.class).all().stream().map(Queue::id).toList()));
-		queue.applyDirectives(Directives.NONE);
+		queue.pausesAndLimits().applyDirectives(Directives.NONE);
 		queue.starting();
 		return new SimulatedConsumer(queue, this.clock, this.usedOffsets);
 	}

@@ -41,7 +41,7 @@ class ClientFaultTests {
 
 		this.world.finish(5_000);
 		assertThat(this.instance.consumers).isEqualTo(2);
-		assertThat(this.instance.queue.figures().pollProblem()).isNull();
+		assertThat(this.instance.queue.consumers().pollProblem()).isNull();
 	}
 
 	@Test
@@ -51,12 +51,12 @@ class ClientFaultTests {
 		this.world.faults.breakConsumer(this.instance);
 		send(10);
 		this.world.run(10_000);
-		assertThat(this.instance.queue.figures().pollProblem()).contains("Failed to construct");
+		assertThat(this.instance.queue.consumers().pollProblem()).contains("Failed to construct");
 
 		this.world.kafka.isUnresolvable = false;
 
 		this.world.finish(5_000);
-		assertThat(this.instance.queue.figures().pollProblem()).isNull();
+		assertThat(this.instance.queue.consumers().pollProblem()).isNull();
 	}
 
 	@Test

@@ -362,7 +362,7 @@ class DeferredKeysTests {
 		this.world.kafka.removed.add(this.world.kafka.records(World.TOPIC).get(40));
 		large.get(1).isPoison = false;
 		this.world.run(10_000);
-		assertThat(owner().queue.intakeCounts().lost().total()).isOne();
+		assertThat(owner().queue.lanes().intakeCounts().lost().total()).isOne();
 
 		send(30_000, 1, 1);
 
@@ -419,7 +419,7 @@ class DeferredKeysTests {
 		Ledgers.await(this.world, this.world.trips, 60_000);
 		this.world.run(100);
 
-		assertThat(owner().queue.intakeCounts().lost().total()).isEqualTo(isRetention ? 500 : 0);
+		assertThat(owner().queue.lanes().intakeCounts().lost().total()).isEqualTo(isRetention ? 500 : 0);
 	}
 
 	@Test

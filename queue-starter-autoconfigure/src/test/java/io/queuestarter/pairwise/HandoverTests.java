@@ -47,7 +47,7 @@ class HandoverTests {
 			.allMatch((view) -> view.head().waitsFor() == WaitReason.HANDOVER);
 		assertThat(world.kafka.commits.values()).allMatch((commit) -> commit.offset() == 0);
 		assertThat(repeats(world)).isZero();
-		assertThat(world.instances.get(1).queue.intakeCounts().redelivered()).isZero();
+		assertThat(world.instances.get(1).queue.lanes().intakeCounts().redelivered()).isZero();
 	}
 
 	@ParameterizedTest
@@ -63,7 +63,7 @@ class HandoverTests {
 		assertThat(repeats(world)).isEqualTo(repeats);
 		assertThat(world.trips).filteredOn((trip) -> trip.starts.size() > 1)
 			.allSatisfy((trip) -> assertThat(trip.starts.get(1) - stop).isBetween(10_000L, 11_500L));
-		assertThat(world.instances.get(0).queue.intakeCounts().redelivered()).isEqualTo(repeats);
+		assertThat(world.instances.get(0).queue.lanes().intakeCounts().redelivered()).isEqualTo(repeats);
 	}
 
 	@ParameterizedTest

@@ -139,7 +139,7 @@ class LostRecordsTests {
 	}
 
 	private long meter() {
-		return this.world.instances.get(0).queue.intakeCounts().lost().total();
+		return this.world.instances.get(0).queue.lanes().intakeCounts().lost().total();
 	}
 
 	private Range shown() {

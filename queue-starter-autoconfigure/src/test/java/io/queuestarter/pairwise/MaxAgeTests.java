@@ -108,7 +108,7 @@ class MaxAgeTests {
 		assertThat(world.kafka.lag()).isZero();
 		assertThat(instance.outcomeOf(trips.get(0)).kind()).isEqualTo(RecordOutcome.Kind.TOO_OLD);
 		assertThat(instance.queue.figures().skippedAsTooOld()).isOne();
-		assertThat(instance.queue.admission().skipped()).isZero();
+		assertThat(instance.queue.lanes().admission().skipped()).isZero();
 	}
 
 	@ParameterizedTest

@@ -90,8 +90,8 @@ class RefetcherTests {
 		this.world.finish(10_000);
 
 		assertThat(this.world.started).hasSize(95).doesNotContainAnyElementsOf(removed);
-		assertThat(this.queue.intakeCounts().lost().total()).isEqualTo(5);
-		assertThat(this.queue.intakeCounts().lost().expired().sure()).isZero();
+		assertThat(this.queue.lanes().intakeCounts().lost().total()).isEqualTo(5);
+		assertThat(this.queue.lanes().intakeCounts().lost().expired().sure()).isZero();
 	}
 
 	@Test
@@ -102,7 +102,7 @@ class RefetcherTests {
 		this.world.operator.resume("test");
 		this.world.run(10_000);
 
-		assertThat(this.queue.intakeCounts().lost().expired().sure()).isPositive()
+		assertThat(this.queue.lanes().intakeCounts().lost().expired().sure()).isPositive()
 			.isEqualTo(100 - this.world.started.size());
 	}
 

@@ -87,7 +87,7 @@ class RemoteTierTests {
 		this.world.operator.resume("test");
 
 		Ledgers.await(this.world, trips, 30_000);
-		assertThat(this.world.instances.get(0).queue.intakeCounts().lost().total()).isZero();
+		assertThat(this.world.instances.get(0).queue.lanes().intakeCounts().lost().total()).isZero();
 	}
 
 	@Test

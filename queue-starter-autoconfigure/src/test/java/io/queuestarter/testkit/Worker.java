@@ -135,7 +135,7 @@ public class Worker {
 
 		private void count() {
 			this.queues.getObject().find("worker").ifPresent((queue) -> {
-				long current = queue.intakeCounts().redelivered();
+				long current = queue.lanes().intakeCounts().redelivered();
 				if (current != this.redelivered) {
 					this.redelivered = current;
 					this.journal.note(DiskJournal.Event.COUNTED, -1, current, "");

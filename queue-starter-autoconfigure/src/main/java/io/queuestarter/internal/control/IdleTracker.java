@@ -49,7 +49,7 @@ public final class IdleTracker {
 				commands.followed(), commands.oneTimeCommands().results());
 		boolean isBusy = current != this.activityHash || !this.queue.figures().isIdle()
 				|| !this.queue.findings().all().isEmpty() || !this.queue.pausesAndLimits().areKnown()
-				|| this.queue.figures().pollProblem() != null;
+				|| this.queue.consumers().pollProblem() != null;
 		boolean becomesBusy = isBusy && isLongIdle();
 		this.activityHash = current;
 		if (isBusy) {

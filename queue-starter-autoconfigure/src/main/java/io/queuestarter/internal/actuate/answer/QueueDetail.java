@@ -49,7 +49,7 @@ public record QueueDetail(QueueSummary summary, @Nullable String failure, @Nulla
 	public static QueueDetail of(Queue queue, QueueSummary summary, List<Finding> findings,
 			@Nullable List<GroupPartition> group, GroupDetail all, @Nullable CommandResult command) {
 		return new QueueDetail(summary, QueuesHealth.failure(queue), queue.copyWriter().problem(),
-				queue.figures().pollProblem(), queue.figures().commitProblem(),
+				queue.consumers().pollProblem(), queue.consumers().commitProblem(),
 				QueueControl.of(queue).commands().pauses(), findings, queue.figures().circuitStates(),
 				queue.servedLanes().stream().map(LaneDetail::of).toList(), queue.figures().leaked(),
 				queue.settings().effectiveOrigins(),

@@ -55,7 +55,7 @@ public record QueueSummary(String id, Collection<String> topics, String group, S
 				queue.figures().limit(), queue.figures().limitReason(), queue.figures().buffered(),
 				queue.figures().waitingForTurn(), queue.figures().retryWaiting(), queue.copyWriter().counts().waiting(),
 				dlqDepth, queue.figures().headAge().toString(), queue.outcomes().acknowledgedCount(),
-				queue.copyWriter().counts().published(), queue.admission().skipped(), all,
+				queue.copyWriter().counts().published(), queue.lanes().admission().skipped(), all,
 				queue.settings().readsLetters(), queue.topics().writesDeadLetters());
 	}
 

@@ -84,7 +84,7 @@ public final class RecordActions {
 	 */
 	private static Stream<String> keyActions(Queue queue, String partition, boolean hasDeadLetters) {
 		TopicPartition source = Command.partitionOf(partition);
-		return (isByKey(queue) && !queue.hasByteInterceptors() && source != null
+		return (isByKey(queue) && !queue.consumers().hasByteInterceptors() && source != null
 				&& queue.topics().consumes(source.topic()))
 						? Stream.of(DEAD_LETTER_KEY, SKIP_KEY).filter((name) -> hasDeadLetters || name.equals(SKIP_KEY))
 						: Stream.empty();

@@ -89,7 +89,7 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 						"Act on single records, with the action skip or dead-letter.")
 				.response();
 		}
-		if (queue.hasByteInterceptors()) {
+		if (queue.consumers().hasByteInterceptors()) {
 			return Problem
 				.of("queue/keys-intercepted", "Keys may be changed", 409, "Queue '" + queue.id()
 						+ "' has a ConsumerInterceptor for bytes, so its keys may differ from those in the topic.",

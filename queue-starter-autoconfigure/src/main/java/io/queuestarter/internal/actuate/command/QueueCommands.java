@@ -327,8 +327,8 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 		// Ask the cluster only about a partition beyond the known ones, which may be
 		// new.
 		boolean isMissing = isOwn && partition != null
-				&& partition.partition() >= queue.figures()
-					.sourcePartitions()
+				&& partition.partition() >= queue.consumers()
+					.partitionCounts()
 					.getOrDefault(partition.topic(), queue.topics().hasPattern() ? 0 : Integer.MAX_VALUE)
 				&& !isInForce(QueueControl.of(queue).commands().pauses(), target)
 				&& !queue.cluster().topics().state(partition.topic()).partitions().contains(partition);
@@ -338,8 +338,8 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 						.concat(Stream.of("none, for the whole queue"),
 								Stream
 									.concat(lanes.stream(),
-											queue.figures()
-												.sourcePartitions()
+											queue.consumers()
+												.partitionCounts()
 												.entrySet()
 												.stream()
 												.flatMap((topic) -> IntStream.range(0, topic.getValue())

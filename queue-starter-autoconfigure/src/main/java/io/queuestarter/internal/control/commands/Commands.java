@@ -446,11 +446,12 @@ public final class Commands {
 		this.keyCommands.follow(this.known, this.time.brokerNow());
 		// The pauses first, because a key becomes known before its pause ends.
 		this.keyCommands.partitionsToPause().forEach(paused::add);
-		this.queue.applyDirectives(new Directives(this.answeredRequest, paused, marks,
-				this.queue.engines()
-					.stream()
-					.collect(Collectors.toMap(LaneEngine::lane, (engine) -> LiveSetting.limitsOf(engine, limits))),
-				this.keyCommands.directives()));
+		this.queue.pausesAndLimits()
+			.applyDirectives(new Directives(this.answeredRequest, paused, marks,
+					this.queue.engines()
+						.stream()
+						.collect(Collectors.toMap(LaneEngine::lane, (engine) -> LiveSetting.limitsOf(engine, limits))),
+					this.keyCommands.directives()));
 		List<Command> before = this.followed;
 		this.followed = inForce;
 		inForce.stream()

@@ -104,7 +104,7 @@ final class FailingKeys {
 		return this.queue.records()
 			.stream()
 			.flatMap((records) -> records.failingKeys().stream())
-			.filter((first) -> !needsLetters || this.queue.admission().deadLetterOf(first) != null)
+			.filter((first) -> !needsLetters || this.queue.lanes().admission().deadLetterOf(first) != null)
 			.map((first) -> new Key(first.source(), Objects.requireNonNull(first.orderKey()), first.context().lane(),
 					first.offset()))
 			.toList();

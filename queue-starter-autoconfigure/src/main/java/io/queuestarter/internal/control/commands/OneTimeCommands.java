@@ -169,7 +169,7 @@ public final class OneTimeCommands {
 	private boolean actOn(Command command, Delivery delivery) {
 		RecordInterventions interventions = this.queue.lanes().interventionsFor(delivery);
 		String why = command.toString();
-		Destination deadLetterTopic = this.queue.admission().deadLetterOf(delivery);
+		Destination deadLetterTopic = this.queue.lanes().admission().deadLetterOf(delivery);
 		return switch (command.action()) {
 			case RETRY -> interventions.retry(delivery, why);
 			case DEAD_LETTER -> deadLetterTopic != null && interventions.deadLetter(delivery, deadLetterTopic, why);

@@ -109,7 +109,7 @@ public final class RetryAll {
 		Map<TopicPartition, RetryCutOff> cutOffs = new HashMap<>();
 		EndOffsetsText.read(Objects.toString(command.value(), ""))
 			.forEach((partition, end) -> cutOffs.put(partition, new RetryCutOff(end, latest)));
-		this.queue.admission().endRetryDelays(cutOffs);
+		this.queue.lanes().admission().endRetryDelays(cutOffs);
 		boolean isFresh = (this.commandsAppliedNanos != null
 				&& this.startedNanos - this.commandsAppliedNanos < MAX_FRESH_AGE.toNanos())
 				|| this.queue.time().brokerNow().isBefore(command.since().plus(MAX_FRESH_AGE));
@@ -120,7 +120,7 @@ public final class RetryAll {
 	void proceed() {
 		boolean hasPropagated = this.queue.time().nanoTime() - this.startedNanos >= PROPAGATION_TIME.toNanos();
 		for (OpenRecords records : this.queue.records()) {
-			RetryCutOff cutOff = this.queue.admission().retryCutOff(records.partition());
+			RetryCutOff cutOff = this.queue.lanes().admission().retryCutOff(records.partition());
 			if (cutOff.end() > 0 && (hasPropagated
 					|| !this.queue.topics().sideTopics().isScheduleTopic(records.partition().topic()))) {
 				records.endStoredRetryDelays(cutOff);
@@ -137,7 +137,7 @@ public final class RetryAll {
 	 * to which the queue has added no headers.
 	 */
 	private int endDelays(OpenRecords records, boolean includesAttempted) {
-		RetryCutOff cutOff = this.queue.admission().retryCutOff(records.partition());
+		RetryCutOff cutOff = this.queue.lanes().admission().retryCutOff(records.partition());
 		AtomicInteger count = new AtomicInteger();
 		records.forEach((delivery) -> {
 			boolean isCovered = delivery.range().role().addedHeaders() == TopicRole.AddedHeaders.NONE

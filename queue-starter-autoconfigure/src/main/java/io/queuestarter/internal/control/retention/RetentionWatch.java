@@ -148,7 +148,7 @@ public final class RetentionWatch {
 			Key key = HeldKey.isStuck(record) ? keyOf(record) : null;
 			if (key != null && !this.keys.containsKey(key)
 					&& !this.queue.engines().get(key.lane()).decisions().decidesFailures()) {
-				Destination letters = this.queue.admission().deadLetterOf(record);
+				Destination letters = this.queue.lanes().admission().deadLetterOf(record);
 				if (letters != null) {
 					this.keys.put(key, new HeldKey(this.queue, record, letters, now));
 				}

@@ -323,7 +323,11 @@ public final class Consumers implements ConsumerHost {
 		return this.all.stream().mapToInt((consumer) -> consumer.parts().views().latest().size()).max().orElse(0);
 	}
 
-	Map<String, Integer> partitionCounts() {
+	/**
+	 * Partitions of the source topics, on all instances.
+	 * @return their number by topic, as of the last rebalance
+	 */
+	public Map<String, Integer> partitionCounts() {
 		return OrderedCopy.of(this.partitionCounts);
 	}
 
@@ -340,11 +344,19 @@ public final class Consumers implements ConsumerHost {
 		this.ends = offsets;
 	}
 
-	@Nullable Instant lastPoll() {
+	/**
+	 * Time of the last successful poll.
+	 * @return the time, or {@code null} before the first poll
+	 */
+	public @Nullable Instant lastPoll() {
 		return this.lastPoll;
 	}
 
-	@Nullable String pollProblem() {
+	/**
+	 * The error of a consumer's last poll, or else why a consumer is being replaced. Null
+	 * if there is neither.
+	 */
+	public @Nullable String pollProblem() {
 		return this.all.stream()
 			.map(QueueConsumer::pollProblem)
 			.filter(Objects::nonNull)
@@ -352,7 +364,11 @@ public final class Consumers implements ConsumerHost {
 			.orElse(this.replacementProblem);
 	}
 
-	@Nullable String commitProblem() {
+	/**
+	 * Error of the last commit.
+	 * @return the error, or {@code null} if the commit succeeded
+	 */
+	public @Nullable String commitProblem() {
 		return this.commitProblem;
 	}
 
@@ -416,7 +432,7 @@ public final class Consumers implements ConsumerHost {
 		this.hasByteInterceptors = hasAny;
 	}
 
-	boolean hasByteInterceptors() {
+	public boolean hasByteInterceptors() {
 		return this.hasByteInterceptors;
 	}
 

@@ -139,7 +139,11 @@ public final class PausesAndLimits {
 		return this.endedPauses.get();
 	}
 
-	synchronized void applyDirectives(Directives next) {
+	/**
+	 * Applies pauses and limits. No record starts before the first call, because the
+	 * queue may be paused.
+	 */
+	public synchronized void applyDirectives(Directives next) {
 		if (!next.paused().containsAll(this.directives.paused())) {
 			this.endedPauses.incrementAndGet();
 		}

@@ -28,13 +28,11 @@ import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.base.finding.ActiveFindings;
 import io.queuestarter.internal.base.names.StarterRelease;
 import io.queuestarter.internal.base.repeatable.Randomness;
-import io.queuestarter.internal.engine.admission.Admission;
 import io.queuestarter.internal.engine.admission.MaxAgeRule;
 import io.queuestarter.internal.engine.admission.NeighbourRule;
 import io.queuestarter.internal.engine.consumer.ConsumerProxyHandler;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
 import io.queuestarter.internal.engine.consumer.host.OffsetReset;
-import io.queuestarter.internal.engine.consumer.intake.IntakeCounts;
 import io.queuestarter.internal.engine.consumer.membership.StaticMembers;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
@@ -252,10 +250,6 @@ public final class Queue {
 		this.configuredSession = timeout;
 	}
 
-	public boolean hasByteInterceptors() {
-		return this.consumers.hasByteInterceptors();
-	}
-
 	/**
 	 * Closes the components that do not stop with the container.
 	 */
@@ -339,13 +333,6 @@ public final class Queue {
 	}
 
 	/**
-	 * Counters of polled records.
-	 */
-	public IntakeCounts intakeCounts() {
-		return this.lanes.intakeCounts();
-	}
-
-	/**
 	 * Outcomes of the attempts so far.
 	 */
 	public Outcomes outcomes() {
@@ -357,13 +344,6 @@ public final class Queue {
 	 */
 	public KafkaCopyWriter copyWriter() {
 		return this.lanes.copyWriter();
-	}
-
-	/**
-	 * Decides whether a record runs.
-	 */
-	public Admission admission() {
-		return this.lanes.admission();
 	}
 
 	/**
@@ -421,14 +401,6 @@ public final class Queue {
 				this.settings.readsLetters() ? IdentityRule.LETTER
 						: Objects.requireNonNullElse(this.settings.inbox(), IdentityRule.RECORD),
 				this.settings.lanes().isImplied(lane) ? "" : lane);
-	}
-
-	/**
-	 * Applies pauses and limits. No record starts before the first call, because the
-	 * queue may be paused.
-	 */
-	public void applyDirectives(Directives directives) {
-		pausesAndLimits().applyDirectives(directives);
 	}
 
 	public PausesAndLimits pausesAndLimits() {

@@ -70,30 +70,6 @@ public final class QueueFigures {
 	}
 
 	/**
-	 * Time of the last successful poll.
-	 * @return the time, or {@code null} before the first poll
-	 */
-	public @Nullable Instant lastPoll() {
-		return this.consumers.lastPoll();
-	}
-
-	/**
-	 * The error of a consumer's last poll, or else why a consumer is being replaced. Null
-	 * if there is neither.
-	 */
-	public @Nullable String pollProblem() {
-		return this.consumers.pollProblem();
-	}
-
-	/**
-	 * Error of the last commit.
-	 * @return the error, or {@code null} if the commit succeeded
-	 */
-	public @Nullable String commitProblem() {
-		return this.consumers.commitProblem();
-	}
-
-	/**
 	 * Age of the oldest record that holds a watermark.
 	 * @return the age, or zero if there is none
 	 */
@@ -172,14 +148,6 @@ public final class QueueFigures {
 	 */
 	public boolean isIdle() {
 		return this.consumers.partitions().stream().allMatch((view) -> view.unfinished() == view.notDue());
-	}
-
-	/**
-	 * Partitions of the source topics, on all instances.
-	 * @return their number by topic, as of the last rebalance
-	 */
-	public Map<String, Integer> sourcePartitions() {
-		return this.consumers.partitionCounts();
 	}
 
 	/**

@@ -198,7 +198,10 @@ public final class QueueLanes {
 		return this.heapShare;
 	}
 
-	Admission admission() {
+	/**
+	 * Decides whether a record runs.
+	 */
+	public Admission admission() {
 		return this.admission;
 	}
 
@@ -266,7 +269,10 @@ public final class QueueLanes {
 		return this.bytes;
 	}
 
-	IntakeCounts intakeCounts() {
+	/**
+	 * Counters of polled records.
+	 */
+	public IntakeCounts intakeCounts() {
 		return this.intakeCounts;
 	}
 

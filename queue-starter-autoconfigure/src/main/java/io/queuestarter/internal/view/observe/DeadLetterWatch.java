@@ -126,7 +126,7 @@ public final class DeadLetterWatch {
 	 * the other queues have started.
 	 */
 	void countIfNew(Queue queue) {
-		if (!this.seen.contains(queue.id()) && !queue.figures().sourcePartitions().isEmpty()
+		if (!this.seen.contains(queue.id()) && !queue.consumers().partitionCounts().isEmpty()
 				&& queue.topics().writesDeadLetters() && queue.untilFirstRecords().isZero()) {
 			this.seen.add(queue.id());
 			countSoon();

@@ -193,7 +193,7 @@ public final class OutcomeWatch {
 	}
 
 	private void countExpired(long now) {
-		LostRecords.Count count = this.queue.intakeCounts().lost().expired();
+		LostRecords.Count count = this.queue.lanes().intakeCounts().lost().expired();
 		this.expired.update(count.sure(), now);
 		this.expiredInDoubt.update(count.inDoubt(), now);
 		boolean isOld = now - Math.max(this.expired.lastSecond, this.expiredInDoubt.lastSecond) > EXPIRED_SECONDS;

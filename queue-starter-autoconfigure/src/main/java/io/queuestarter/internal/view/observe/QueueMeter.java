@@ -148,7 +148,7 @@ public enum QueueMeter {
 	 * the former owner had started offset 50, each unfinished record before it counts,
 	 * too.
 	 */
-	REDELIVERED("redelivered", Kind.COUNTER, (queue) -> queue.intakeCounts().redelivered()),
+	REDELIVERED("redelivered", Kind.COUNTER, (queue) -> queue.lanes().intakeCounts().redelivered()),
 
 	/** Records skipped because the inbox contains their id. */
 	DUPLICATES("duplicates", Kind.COUNTER, (queue) -> queue.outcomes().duplicateCount()),
@@ -159,7 +159,7 @@ public enum QueueMeter {
 	RECOVERED("recovered", Kind.COUNTER, (queue) -> queue.outcomes().recoveredCount()),
 
 	/** Polled records from other zones. */
-	ZONE_OTHER("zone.other", Kind.COUNTER, (queue) -> queue.intakeCounts().otherZone()),
+	ZONE_OTHER("zone.other", Kind.COUNTER, (queue) -> queue.lanes().intakeCounts().otherZone()),
 
 	/** Failed attempts that are retried. */
 	RETRIES("retries", Kind.COUNTER, (queue) -> queue.outcomes().retriedCount()),
@@ -180,7 +180,7 @@ public enum QueueMeter {
 	 * Records that retention deleted before they ran, and waiting records that compaction
 	 * removed. For a deferred key, it is a lower bound until the key has caught up.
 	 */
-	RETENTION_LOST("retention.lost", Kind.COUNTER, (queue) -> queue.intakeCounts().lost().total()),
+	RETENTION_LOST("retention.lost", Kind.COUNTER, (queue) -> queue.lanes().intakeCounts().lost().total()),
 
 	/**
 	 * <a href="concepts/failures.md#stuck-handlers">Stuck handlers</a> whose slot was

@@ -208,7 +208,7 @@ public final class QueueMeters implements MeterBinder {
 		bind.accept(outcome("acked", "none"), (current) -> current.outcomes().acknowledgedCount());
 		bind.accept(outcome("side_topic", "none"), (current) -> current.copyWriter().counts().copied(Kind.SIDE));
 		bind.accept(outcome("forwarded", "none"), (current) -> current.copyWriter().counts().copied(Kind.FORWARD));
-		bind.accept(outcome("skipped", "none"), (current) -> current.admission().skipped());
+		bind.accept(outcome("skipped", "none"), (current) -> current.lanes().admission().skipped());
 		bind.accept(outcome("skipped", DeadLetterReason.TOO_OLD.tag()),
 				(current) -> current.figures().skippedAsTooOld());
 		for (DeadLetterReason reason : DeadLetterReason.values()) {

@@ -57,9 +57,9 @@ public final class QueuesHealth {
 		details.put("circuits", queue.figures().circuitStates());
 		put(details, "failure", failure(queue));
 		put(details, "deadLetterProblem", queue.copyWriter().problem());
-		put(details, "commitProblem", queue.figures().commitProblem());
-		put(details, "pollProblem", queue.figures().pollProblem());
-		put(details, "lastPoll", queue.figures().lastPoll());
+		put(details, "commitProblem", queue.consumers().commitProblem());
+		put(details, "pollProblem", queue.consumers().pollProblem());
+		put(details, "lastPoll", queue.consumers().lastPoll());
 		List<Finding> findings = this.doctor.findings(queue);
 		if (!findings.isEmpty()) {
 			details.put("findings", findings);

@@ -65,7 +65,7 @@ public final class IdleInstanceCheck {
 	 * consumer has several partitions of a topic.
 	 */
 	private static boolean hasFewPartitions(Queue queue) {
-		Set<String> sources = queue.figures().sourcePartitions().keySet();
+		Set<String> sources = queue.consumers().partitionCounts().keySet();
 		return queue.partitions()
 			.stream()
 			.filter((view) -> sources.contains(view.partition().topic()))

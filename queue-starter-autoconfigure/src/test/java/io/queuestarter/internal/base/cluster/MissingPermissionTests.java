@@ -199,7 +199,7 @@ class MissingPermissionTests {
 		try (QueueApp app = this.service.app()
 			.with("spring.kafka.consumer.properties.group.protocol", protocol)
 			.start()) {
-			RigService.patiently().until(() -> app.queue(Charges.ID).figures().pollProblem() != null);
+			RigService.patiently().until(() -> app.queue(Charges.ID).consumers().pollProblem() != null);
 
 			this.service.grantAll();
 

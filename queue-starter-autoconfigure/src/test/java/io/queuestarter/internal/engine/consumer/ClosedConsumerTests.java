@@ -84,7 +84,7 @@ class ClosedConsumerTests {
 				});
 		Queue queue = new Queue(Settings.of(Map.of("retry.side-topic", "none", "dlq.enabled", "false"), false), "group",
 				List.of("orders"), new ConsumerOverrides(null, Map.of()), runtime);
-		queue.applyDirectives(Directives.NONE);
+		queue.pausesAndLimits().applyDirectives(Directives.NONE);
 		try (Consumer<byte[], byte[]> consumer = queue.createConsumer(this.factory::createConsumer, Readers.NONE,
 				OffsetReset.BY_CLIENT)) {
 			consumer.subscribe(List.of("orders"));

@@ -148,7 +148,7 @@ class CommitFailureTests {
 			assertThat(faults.sync).isEmpty();
 			assertThat(trial.journal().started()).hasSize(62);
 			assertThat(Trial.queue(staying).state()).isEqualTo(QueueState.RUNNING);
-			assertThat(Trial.queue(staying).figures().commitProblem()).isNull();
+			assertThat(Trial.queue(staying).consumers().commitProblem()).isNull();
 		}
 	}
 

@@ -59,7 +59,7 @@ class ConsumerProxyHandlerTests {
 
 	@BeforeEach
 	void runWithoutControl() {
-		this.queue.applyDirectives(Directives.NONE);
+		this.queue.pausesAndLimits().applyDirectives(Directives.NONE);
 	}
 
 	@AfterEach

@@ -94,7 +94,8 @@ class CutOffTests {
 
 			Charges.awaitHandled(1, app);
 			QueueApp.eventually()
-				.untilAsserted(() -> assertThat(app.queue(Charges.ID).figures().commitProblem()).contains("Rebalance"));
+				.untilAsserted(
+						() -> assertThat(app.queue(Charges.ID).consumers().commitProblem()).contains("Rebalance"));
 			// The other one would wait for it when it is closed.
 			slow.unsubscribe();
 		}
@@ -113,14 +114,14 @@ class CutOffTests {
 
 			service.rig().ask((admin) -> admin.createAcls(denial).all());
 			RigService.patiently()
-				.until(() -> String.valueOf(app.queue(Charges.ID).figures().pollProblem())
+				.until(() -> String.valueOf(app.queue(Charges.ID).consumers().pollProblem())
 					.contains("GroupAuthorization"));
 			service.rig().ask((admin) -> admin.deleteAcls(List.of(denial.get(0).toFilter())).all());
 			service.send("after", 10);
 
 			service.awaitCommitted(20);
 			assertThat(Charges.handled(app)).hasSize(20).doesNotHaveDuplicates();
-			assertThat(app.queue(Charges.ID).figures().pollProblem()).isNull();
+			assertThat(app.queue(Charges.ID).consumers().pollProblem()).isNull();
 		}
 	}
 

@@ -61,7 +61,7 @@ class RetentionTests {
 			assertThat(fetched).isBetween(50L, 3_900L);
 			trial.awaitCommitted(10_000);
 			assertThat(trial.journal().started()).hasSize((int) (6_000 + fetched));
-			assertThat(Trial.queue(app).intakeCounts().lost().total()).isEqualTo(4_000 - fetched);
+			assertThat(Trial.queue(app).lanes().intakeCounts().lost().total()).isEqualTo(4_000 - fetched);
 			assertThat(warnings(output)).singleElement()
 				.satisfies((line) -> assertThat(line).contains("'" + trial.partition(0) + "'",
 						Long.toString(4_000 - fetched), "offsets " + fetched + " to 3999"));
@@ -76,7 +76,7 @@ class RetentionTests {
 			trial.send(2, 20);
 			try (QueueApp first = trial.start()) {
 				trial.awaitAll(20);
-				assertThat(Trial.queue(first).intakeCounts().lost().total()).isZero();
+				assertThat(Trial.queue(first).lanes().intakeCounts().lost().total()).isZero();
 			}
 			trial.send(2, 200);
 			deleteBelow(trial, 60);
@@ -86,7 +86,7 @@ class RetentionTests {
 
 			trial.awaitCommitted(220);
 			assertThat(trial.journal().records()).isEqualTo(220 - 50);
-			assertThat(Trial.queue(app).intakeCounts().lost().total()).isEqualTo(50);
+			assertThat(Trial.queue(app).lanes().intakeCounts().lost().total()).isEqualTo(50);
 			assertThat(warnings(output)).hasSize(1);
 		}
 	}
@@ -105,7 +105,7 @@ class RetentionTests {
 			try (QueueApp first = trial.start("kafka-queue.defaults.shutdown.drain-timeout=0")) {
 				trial.awaitHandled(19);
 				QueueApp.eventually().until(() -> !trial.metadata(0).isEmpty());
-				assertThat(Trial.queue(first).intakeCounts().lost().total()).isZero();
+				assertThat(Trial.queue(first).lanes().intakeCounts().lost().total()).isZero();
 			}
 			hold.release();
 			trial.send(1, 20);
@@ -116,7 +116,8 @@ class RetentionTests {
 			QueueApp app = trial.start();
 
 			trial.awaitCommitted(40);
-			assertThat(Trial.queue(app).intakeCounts().lost().total()).as("record 0, and 20 to 29").isEqualTo(11);
+			assertThat(Trial.queue(app).lanes().intakeCounts().lost().total()).as("record 0, and 20 to 29")
+				.isEqualTo(11);
 		}
 	}
 
@@ -126,7 +127,7 @@ class RetentionTests {
 			trial.send(1, 20);
 			try (QueueApp first = trial.start()) {
 				trial.awaitAll(20);
-				assertThat(Trial.queue(first).intakeCounts().lost().total()).isZero();
+				assertThat(Trial.queue(first).lanes().intakeCounts().lost().total()).isZero();
 			}
 			trial.send(1, 20);
 			deleteBelow(trial, 40);
@@ -135,10 +136,10 @@ class RetentionTests {
 			QueueApp app = trial.start();
 
 			trial.awaitCommitted(40);
-			assertThat(Trial.queue(app).intakeCounts().lost().total()).isEqualTo(20);
+			assertThat(Trial.queue(app).lanes().intakeCounts().lost().total()).isEqualTo(20);
 			trial.send(1, 5);
 			trial.awaitCommitted(45);
-			assertThat(Trial.queue(app).intakeCounts().lost().total()).isEqualTo(20);
+			assertThat(Trial.queue(app).lanes().intakeCounts().lost().total()).isEqualTo(20);
 		}
 	}
 
@@ -158,7 +159,7 @@ class RetentionTests {
 			});
 
 			assertThat(Journal.offsets(trial.journal().started())).allMatch((offset) -> offset >= 20);
-			assertThat(Trial.queue(app).intakeCounts().lost().total()).isZero();
+			assertThat(Trial.queue(app).lanes().intakeCounts().lost().total()).isZero();
 		}
 	}
 

@@ -90,7 +90,7 @@ final class SimulatedProcess {
 		this.queue = new Queue(settings, "group", List.of("orders"), new ConsumerOverrides(null, Map.of()), runtime);
 		this.queue.engines().forEach(this::bind);
 		this.queue.bind(CONTAINER, 1);
-		this.queue.applyDirectives(Directives.NONE);
+		this.queue.pausesAndLimits().applyDirectives(Directives.NONE);
 		this.queue.starting();
 	}
 

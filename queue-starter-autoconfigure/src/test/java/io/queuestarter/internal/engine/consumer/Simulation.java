@@ -315,7 +315,7 @@ final class Simulation {
 			for (SimulatedProcess process : this.processes) {
 				process.runTimer();
 				// The upkeep of a real queue does so each second.
-				process.queue().applyDirectives(Directives.NONE);
+				process.queue().pausesAndLimits().applyDirectives(Directives.NONE);
 				if (round % 100 == 99) {
 					process.retryConvicted();
 				}

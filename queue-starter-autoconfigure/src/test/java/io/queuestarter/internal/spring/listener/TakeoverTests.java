@@ -64,7 +64,7 @@ class TakeoverTests {
 					.singleElement()
 					.asString()
 					.contains("8000 ms", "built-in default", "45000 ms", "group.min.session.timeout.ms");
-				assertThat(app.queue(Charges.ID).figures().pollProblem()).isNull();
+				assertThat(app.queue(Charges.ID).consumers().pollProblem()).isNull();
 			}
 		}
 	}

@@ -158,7 +158,7 @@ public final class Redelivery implements AutoCloseable {
 			throw new IllegalArgumentException("Lane of " + letter + " is not served");
 		}
 		Delivery delivery = range.admit(BeforeWaiting.set(letter, this.isBeforeWaiting), context, this.startedNanos);
-		if (this.queue.admission().admits(delivery)) {
+		if (this.queue.lanes().admission().admits(delivery)) {
 			gather(delivery);
 		}
 		return delivery;

@@ -296,7 +296,7 @@ public final class Reporter {
 		return new Status(this.instance.name(), own.state(), load(views), own.figures().limitReason(),
 				partitions.waiting(), this.instance.doctor().findings(own), errors(),
 				own.figures().circuitStates().stream().filter(CircuitState::paused).map(CircuitState::name).toList(),
-				own.figures().sourcePartitions(), described,
+				own.consumers().partitionCounts(), described,
 				own.servedLanes()
 					.stream()
 					.map((lane) -> new Status.Lane(lane.name(), lane.inFlight(), lane.limit(), lane.outstanding(),
@@ -324,8 +324,8 @@ public final class Reporter {
 	private List<String> errors() {
 		return Stream
 			.of(error("The queue stopped", QueuesHealth.failure(this.queue)),
-					error("Polling fails", this.queue.figures().pollProblem()),
-					error(Status.COMMITS_FAIL, this.queue.figures().commitProblem()),
+					error("Polling fails", this.queue.consumers().pollProblem()),
+					error(Status.COMMITS_FAIL, this.queue.consumers().commitProblem()),
 					error("Dead letters cannot be written", this.queue.copyWriter().problem()))
 			.flatMap(Function.identity())
 			.toList();
