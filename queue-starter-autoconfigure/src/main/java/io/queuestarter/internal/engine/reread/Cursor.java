@@ -35,6 +35,9 @@ final class Cursor {
 	/** Up to this many offsets are read through, because a seek discards the fetch. */
 	private static final long MAX_READ_THROUGH = 500;
 
+	/** Fewer are read through if records are so large that they take more bytes. */
+	private static final long READ_THROUGH_BYTES = 512 * 1024;
+
 	/** Bytes that the log holds for a record besides its content. */
 	private static final int RECORD_BYTES = 20;
 
@@ -61,6 +64,8 @@ final class Cursor {
 	private long turnBytes;
 
 	private long lastPollBytes;
+
+	private long readThrough = MAX_READ_THROUGH;
 
 	private long progressNanos;
 
@@ -108,7 +113,7 @@ final class Cursor {
 			this.pass = null;
 			return null;
 		}
-		if (wanted.equals(this.origin) && offset >= this.start && offset <= this.end + MAX_READ_THROUGH) {
+		if (wanted.equals(this.origin) && offset >= this.start && offset <= this.end + this.readThrough) {
 			skipTo(offset);
 			return null;
 		}
@@ -156,6 +161,8 @@ final class Cursor {
 			this.lastPollBytes += RangeMemory.sizeOf(record) + RECORD_BYTES;
 		}
 		this.turnBytes += this.lastPollBytes;
+		this.readThrough = records.isEmpty() ? MAX_READ_THROUGH
+				: Math.min(MAX_READ_THROUGH, READ_THROUGH_BYTES * records.size() / this.lastPollBytes);
 		this.end = records.isEmpty() ? first : Math.max(position, this.polled.getLast().offset() + 1);
 		this.progressNanos = nowNanos;
 		return true;

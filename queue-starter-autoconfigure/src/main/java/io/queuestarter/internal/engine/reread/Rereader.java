@@ -148,6 +148,11 @@ public final class Rereader implements PollStep {
 		catch (KafkaException ex) {
 			failed(active.stream().map(this::clientOf).toList(), ex);
 		}
+		catch (RuntimeException | Error ex) {
+			// Polled records that no pass has taken would look like a hole in the log.
+			disconnect();
+			throw ex;
+		}
 	}
 
 	private RereadClient clientOf(Cursor cursor) {

@@ -25,12 +25,16 @@ import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.apache.kafka.common.record.TimestampType;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.step.PollStep;
 import io.queuestarter.test.ManualClock;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.mockito.BDDMockito.given;
 import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.withSettings;
@@ -262,6 +266,45 @@ class RereaderTests {
 		assertThat(this.waiting).isNull();
 	}
 
+	/** Otherwise the polled offsets would look like a hole that compaction has left. */
+	@Test
+	void errorAfterAPollSkipsNoRecord() {
+		this.logs.get(ONE).start = 5;
+		Span first = this.keys.want(ONE, 0, 100);
+		Span second = this.keys.want(TWO, 0, 100);
+		this.logs.get(ONE).startError = new OutOfMemoryError();
+		assertThatExceptionOfType(OutOfMemoryError.class).isThrownBy(() -> run(1));
+
+		this.logs.get(ONE).startError = null;
+		run(20);
+		assertThat(first.taken).isEqualTo(offsets(5, 100));
+		assertThat(second.taken).isEqualTo(offsets(0, 100));
+	}
+
+	@Test
+	void passThatThrowsGetsItsRecordAgain() {
+		Span span = this.keys.want(ONE, 0, 100);
+		span.error = new IllegalStateException();
+		assertThatIllegalStateException().isThrownBy(() -> run(1));
+
+		span.error = null;
+		run(20);
+		assertThat(span.taken).isEqualTo(offsets(0, 100));
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "40,1,5", "400,2,2" })
+	void onlyAShortDistanceInBytesIsReadThrough(long next, int seeks, int fetches) {
+		Span span = this.keys.want(ONE, 0, next + 10);
+		run(1);
+		span.next = next;
+		run(50);
+
+		assertThat(span.taken).hasSize(20);
+		assertThat(this.seeks).hasSize(seeks);
+		assertThat(this.logs.get(ONE).fetches).isEqualTo(fetches);
+	}
+
 	private void run(int times) {
 		for (int left = times; left > 0; left--) {
 			this.reader.run(this.clock.nanoTime());
@@ -284,6 +327,8 @@ class RereaderTests {
 		boolean tellsStart = true;
 
 		boolean isCorrupt;
+
+		Error startError;
 
 		int fetches;
 
@@ -311,6 +356,9 @@ class RereaderTests {
 		@Override
 		public Map<TopicPartition, Long> beginningOffsets(Collection<TopicPartition> partitions, Duration timeout) {
 			TopicPartition partition = partitions.iterator().next();
+			if (RereaderTests.this.logs.get(partition).startError != null) {
+				throw RereaderTests.this.logs.get(partition).startError;
+			}
 			if (!RereaderTests.this.logs.get(partition).tellsStart) {
 				throw new TimeoutException("No answer");
 			}
@@ -399,6 +447,8 @@ class RereaderTests {
 
 		int room = Integer.MAX_VALUE;
 
+		RuntimeException error;
+
 		Span(long from, long to) {
 			this.next = from;
 			this.to = to;
@@ -421,6 +471,10 @@ class RereaderTests {
 
 		@Override
 		public void read(long from, Deque<ConsumerRecord<byte[], byte[]>> records, long end, long nowNanos) {
+			if (this.error != null) {
+				records.remove();
+				throw this.error;
+			}
 			for (; this.room > 0 && !records.isEmpty() && records.element().offset() < this.to; this.room--) {
 				this.taken.add(records.remove().offset());
 			}
