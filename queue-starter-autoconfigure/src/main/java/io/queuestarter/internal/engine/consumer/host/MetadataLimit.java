@@ -65,7 +65,8 @@ public final class MetadataLimit {
 		int low = 0;
 		int trial = this.length;
 		while (low < this.length) {
-			OffsetAndMetadata probe = resized(commit, trial, true);
+			// The codec would write nothing within the length of a very short text.
+			OffsetAndMetadata probe = (trial == own) ? commit : resized(commit, trial, true);
 			try {
 				sender.accept(probe);
 				low = trial;

@@ -91,6 +91,21 @@ class MetadataLimitTests {
 		}
 	}
 
+	/** Empty metadata would look like the commit of a tool that has reset the offset. */
+	@Test
+	void probesOfAShortCommitKeepItsMarks() {
+		this.allowed = 1_024;
+		String text = new AckedSetCodec()
+			.encode(100, AckedSet.EMPTY, STAMP, CrashMark.START, new CopyMark(true, false))
+			.text();
+		this.limit.find(new OffsetAndMetadata(100, text), this::send);
+
+		assertThat(this.stored).isNotEmpty().allSatisfy((probe) -> {
+			assertThat(read(probe).mark()).isEqualTo(CrashMark.START);
+			assertThat(AckedSetText.copiesIn(probe.metadata())).isEqualTo(new CopyMark(true, false));
+		});
+	}
+
 	@Test
 	void interruptedSearchKeepsItsUpperBound() {
 		this.allowed = 1_024;
