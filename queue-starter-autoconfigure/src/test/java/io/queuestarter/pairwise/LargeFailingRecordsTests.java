@@ -160,6 +160,53 @@ class LargeFailingRecordsTests {
 		assertThat(failing).allMatch((trip) -> trip.starts.size() >= 3);
 	}
 
+	@ParameterizedTest
+	@CsvSource({ "40,150000,20", "7,900000,3", "40,150000,39" })
+	void callsThatNeverReturnStopNoRetryOfAnotherKey(int keys, int bytes, int stuck) {
+		this.world = Ledgers.start(ordered().with("timeout", "1s"));
+		List<Trip> failing = sendFailing(keys, 1, (trip, number) -> trip.bytes = bytes);
+		awaitHealthy(100, 15_000);
+		failing.subList(0, stuck).forEach((trip) -> trip.blockMillis = 3_600_000);
+		this.world.slowToReturn.addAll(failing.subList(0, stuck));
+		this.world.run(30_000);
+
+		awaitHealthy(100, 3_000);
+		repair(failing.subList(stuck, Math.min(keys, 2 * stuck)), 30_000);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "pause,1", "pause,20", "rebalance,1", "rebalance,20", "retry,1", "retry,20", "compaction,1",
+			"compaction,20" })
+	void droppedFirstRecordsKeepTheirOrder(String event, int batch) {
+		Setup setup = ordered().on(1, 2).withReports();
+		this.world = Ledgers.start((batch > 1) ? setup.withBatches(batch) : setup);
+		List<Trip> failing = new ArrayList<>(sendFailing(100, 3, (trip, number) -> trip.isPoison = number < 100));
+		awaitHealthy(1_000, 20_000);
+		this.world.run(3_000);
+		List<Delivery> dropped = firstRecords().stream().filter(Delivery::isDropped).toList();
+		assertThat(dropped).hasSizeGreaterThan(50);
+		switch (event) {
+			case "pause" -> {
+				this.world.operator.pause("");
+				this.world.run(10_000);
+				this.world.operator.resume("");
+			}
+			case "rebalance" -> this.world.join();
+			case "retry" -> this.world.operator.retryAll();
+			default -> {
+				Delivery first = dropped.get(0);
+				var record = this.world.kafka.log(first.source()).get((int) first.offset());
+				this.world.kafka.removed.add(record);
+				failing.remove(this.world.tripOf(record.value()));
+			}
+		}
+		this.world.run(8_000);
+		awaitHealthy(1_000, 15_000);
+
+		repair(failing, 60_000);
+		Ledgers.assertInOrder(this.world);
+	}
+
 	@Test
 	void commandDoesNotWaitForRetriesThatHang() {
 		this.world = Ledgers.start(ordered().with("timeout", "20s"));

@@ -43,11 +43,14 @@ final class RetryMemory {
 	 * that neither their size nor other records stop them.
 	 */
 	boolean allows(Delivery retry) {
+		RangeMemory memory = retry.range().memory();
 		if (isFirst(retry)) {
 			forgetFreed();
-			return this.restoredFirsts.stream().mapToLong(Delivery::size).sum() <= this.bytesForFirsts;
+			// Calls that never return, or letters that are refused, may keep the share.
+			return this.restoredFirsts.stream().mapToLong(Delivery::size).sum() <= this.bytesForFirsts
+					|| (memory.hasRoomFor(retry.size())
+							&& this.restoredFirsts.stream().noneMatch(RetryMemory::runsSoon));
 		}
-		RangeMemory memory = retry.range().memory();
 		if (memory.hasRoomFor(retry.size())) {
 			return true;
 		}

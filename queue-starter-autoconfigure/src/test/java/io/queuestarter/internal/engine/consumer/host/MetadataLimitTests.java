@@ -95,8 +95,7 @@ class MetadataLimitTests {
 	@Test
 	void probesOfAShortCommitKeepItsMarks() {
 		this.allowed = 1_024;
-		String text = new AckedSetCodec()
-			.encode(100, AckedSet.EMPTY, STAMP, CrashMark.START, new CopyMark(true, false))
+		String text = new AckedSetCodec().encode(100, AckedSet.EMPTY, STAMP, CrashMark.START, new CopyMark(true, false))
 			.text();
 		this.limit.find(new OffsetAndMetadata(100, text), this::send);
 
