@@ -356,7 +356,9 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		 * keys have failed in a row.
 		 * <p>
 		 * Fix the handler. If the records are bad,
-		 * <a href="operate/commands.md#end-an-outage-pause">dead-letter them</a>.
+		 * <a href="operate/commands.md#end-an-outage-pause">dead-letter them</a>, or
+		 * <a href="operate/commands.md#skip-or-dead-letter-all-failing-keys">all records
+		 * of the failing keys</a>.
 		 */
 		KEYS_FAILING,
 
