@@ -87,7 +87,7 @@ class LargeFailingRecordsBrokerTests {
 				assertThat(accounts.booked.get("failing-" + key))
 					.isEqualTo((key < 10) ? List.of(key + KEYS) : List.of(key, key + KEYS));
 			}
-			assertThat(app.queue(Charges.ID).intakeCounts().lost().total()).isEqualTo(10);
+			assertThat(app.queue(Charges.ID).lanes().intakeCounts().lost().total()).isEqualTo(10);
 		}
 	}
 
