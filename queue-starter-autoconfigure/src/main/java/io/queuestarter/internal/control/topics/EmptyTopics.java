@@ -38,12 +38,13 @@ final class EmptyTopics {
 	 * topic. A topic whose offsets are unknown does not count as empty.
 	 */
 	synchronized List<String> among(Collection<String> topics) {
-		List<String> unknown = topics.stream().filter((topic) -> !this.isEmpty.containsKey(topic)).toList();
+		Map<String, Boolean> known = this.isEmpty;
+		List<String> unknown = topics.stream().filter((topic) -> !known.containsKey(topic)).toList();
 		if (!unknown.isEmpty()) {
 			Set<String> empty = findEmpty(unknown);
-			unknown.forEach((topic) -> this.isEmpty.put(topic, empty.contains(topic)));
+			unknown.forEach((topic) -> known.put(topic, empty.contains(topic)));
 		}
-		return topics.stream().filter((topic) -> this.isEmpty.getOrDefault(topic, false)).toList();
+		return topics.stream().filter((topic) -> known.getOrDefault(topic, false)).toList();
 	}
 
 	/**

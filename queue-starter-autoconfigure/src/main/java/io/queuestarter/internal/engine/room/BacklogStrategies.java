@@ -52,7 +52,10 @@ public final class BacklogStrategies {
 	BacklogStrategies(Settings settings, List<Lane> lanes, Blockers blockers, Refetcher refetcher,
 			QueuedSurplus surplus) {
 		this.deferring = settings.deferring();
-		boolean keepsOrder = settings.ordering() != Ordering.UNORDERED;
+		boolean keepsOrder = switch (settings.ordering()) {
+			case UNORDERED -> false;
+			case KEY, PARTITION -> true;
+		};
 		RefetchSelector selector = new RefetchSelector(lanes, blockers, refetcher, surplus, keepsOrder);
 		if (keepsOrder) {
 			this.ofSource = new StayInLog(blockers, selector, lanes.size() > 1, this.sources);
