@@ -232,6 +232,32 @@ class FailingKeysActionTests {
 		assertThat(this.failing).allMatch((trip) -> trip.successes == 1);
 	}
 
+	@Test
+	void actionEndsAlthoughTheLastOffsetHasNoRecord() {
+		this.world = new Setup().with("ordering", "key").withReports().on(1, 1).start();
+		this.world.isWatched = false;
+		this.world.run(5_000);
+		// The last offset is left out of polls, as a transaction's marker is.
+		this.world.kafka.onAppend = (record) -> {
+			if (record.topic().equals(World.TOPIC) && record.offset() == 2) {
+				this.world.kafka.removed.add(record);
+			}
+		};
+		List<Trip> all = this.world.send(3, (trip, number) -> {
+			trip.key = "key-" + number;
+			trip.isPoison = number == 0;
+			trip.millis = (number == 1) ? 300_000 : 0;
+			trip.extendsTimeout = number == 1;
+		});
+		this.world.run(10_000);
+
+		execute(SKIP, plan(SKIP));
+		this.world.run(20_000);
+
+		assertThat(all.get(2).starts).isEmpty();
+		assertThat(progress().finishedKeys()).isOne();
+	}
+
 	/** Every second record belongs to a failing key. */
 	private void start(int keys, int records, boolean defersEarly) {
 		this.world = new Setup().with("ordering", "key").withReports().on(2, 2).start();

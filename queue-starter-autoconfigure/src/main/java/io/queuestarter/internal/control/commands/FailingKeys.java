@@ -142,7 +142,7 @@ final class FailingKeys {
 				for (Key key : keys) {
 					if (failing.contains(key.failedOffset())) {
 						begun.endings.add(new KeyEnding(
-								new KeyDirective(partition, key.orderKey(), null, key.lane(), 0,
+								new KeyDirective(partition, key.orderKey(), key.lane(), 0,
 										ends.offsets().getOrDefault(partition, 0L) - 1, ends.latestMillis(),
 										ends.nowMillis(), command.outcome(), action, why),
 								this.queue.time().nanoTime()));

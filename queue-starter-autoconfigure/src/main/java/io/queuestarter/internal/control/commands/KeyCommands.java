@@ -1,6 +1,5 @@
 package io.queuestarter.internal.control.commands;
 
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
@@ -249,7 +248,6 @@ public final class KeyCommands {
 			if (sample != null) {
 				KeyDirective directive = new KeyDirective(command.partition(),
 						DeliveryOrder.keyOf(command.partition(), sample.key()),
-						(sample.key() != null) ? ByteBuffer.wrap(sample.key()) : null,
 						this.queue.settings().lanes().rules().of(sample.headers()).lane(), command.firstOffset(),
 						command.lastOffset(), command.latestMillis(), command.latestMillis(), command.outcome(),
 						new OperatorAction(run.stored.since(), run.stored.by(), run.stored.reason(), null, null),

@@ -1,14 +1,11 @@
 package io.queuestarter.internal.engine.admission;
 
-import java.nio.ByteBuffer;
-import java.util.Arrays;
-
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.journal.OperatorAction;
 
@@ -18,8 +15,6 @@ import io.queuestarter.internal.engine.journal.OperatorAction;
  * letter can be merged at once.
  *
  * @param orderKey the key by which the queue orders the records
- * @param exactKey the bytes that a covered key must also have, because a long key is
- * ordered by its digest; or {@code null}
  * @param lane the lane, because the same key has its own order in each
  * @param latestMillis the latest timestamp of a covered record. It spares new records
  * that get the same offsets after a truncation
@@ -27,15 +22,14 @@ import io.queuestarter.internal.engine.journal.OperatorAction;
  * @param action who has ordered it, and why
  * @param why the text for dead letters and cancelled attempts
  */
-public record KeyDirective(TopicPartition partition, Object orderKey, @Nullable ByteBuffer exactKey, String lane,
-		long firstOffset, long lastOffset, long latestMillis, long dueMillis, KeyOutcome outcome, OperatorAction action,
-		String why) {
+public record KeyDirective(TopicPartition partition, Object orderKey, String lane, long firstOffset, long lastOffset,
+		long latestMillis, long dueMillis, KeyOutcome outcome, OperatorAction action, String why) {
 
 	/** Whether it applies to a record that has its order key. */
 	boolean covers(Delivery delivery, ConsumerRecord<byte[], byte[]> record, TimeSource time) {
 		return isInReach(delivery) && delivery.offset() >= this.firstOffset
-				&& (this.exactKey == null || Arrays.equals(this.exactKey.array(), record.key()))
-				&& record.timestamp() <= this.latestMillis && Schedule.dueMillis(record, time) <= this.dueMillis;
+				&& DeliveryOrder.isExactly(this.orderKey, record.key()) && record.timestamp() <= this.latestMillis
+				&& Schedule.dueMillis(record, time) <= this.dueMillis;
 	}
 
 	/** Whether a record is in its partition and lane, and not beyond its last offset. */

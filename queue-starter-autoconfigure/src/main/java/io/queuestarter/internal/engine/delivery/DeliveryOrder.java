@@ -97,7 +97,15 @@ public final class DeliveryOrder implements TaskOrder<Delivery> {
 
 	/** Creates the key by which a record is ordered. An empty key is not the null key. */
 	public static Object keyOf(TopicPartition source, byte @Nullable [] key) {
-		return new RecordKey(source, (key != null) ? Digests.ifLong(key) : null);
+		return new RecordKey(source, key);
+	}
+
+	/**
+	 * Whether a key is the one from which its order key was made. A long key shares its
+	 * order key with the short key that equals its digest.
+	 */
+	public static boolean isExactly(Object orderKey, byte @Nullable [] key) {
+		return key == null || ((RecordKey) orderKey).length == key.length;
 	}
 
 	/**
@@ -110,12 +118,16 @@ public final class DeliveryOrder implements TaskOrder<Delivery> {
 
 		private final byte @Nullable [] key;
 
+		/** That of the record's key, which may be longer than its digest here. */
+		private final int length;
+
 		private final int hash;
 
 		RecordKey(TopicPartition partition, byte @Nullable [] key) {
 			this.partition = partition;
-			this.key = key;
-			this.hash = 31 * partition.hashCode() + Arrays.hashCode(key);
+			this.key = (key != null) ? Digests.ifLong(key) : null;
+			this.length = (key != null) ? key.length : 0;
+			this.hash = 31 * partition.hashCode() + Arrays.hashCode(this.key);
 		}
 
 		@Override

@@ -90,7 +90,7 @@ public final class KeyEnding {
 	/** Whether no covered record waits in the log. */
 	private boolean isRead(PartitionView view, OpenRecords records) {
 		long last = this.directive.lastOffset();
-		return (view.isPolled(last) || (view.end() >= 0 && view.unfinished() == 0))
+		return (view.isPolled(last) || records.hasRead(last) || (view.end() >= 0 && view.unfinished() == 0))
 				&& !records.hasBacklog(this.directive.orderKey(), last);
 	}
 

@@ -14,6 +14,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.TimeSource;
+import io.queuestarter.internal.engine.consumer.intake.RangeReader;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
@@ -43,16 +44,16 @@ public final class OpenRecords {
 	 */
 	private final PartitionRange last;
 
-	/** The offset after the last polled record at that time. */
+	/** The first offset that was not read at that time. Markers count as read. */
 	private final long next;
 
 	private final TimeSource time;
 
-	OpenRecords(PartitionRanges ranges, TimeSource time) {
-		this.ranges = ranges;
-		this.unread = ranges.unread();
-		this.last = ranges.last();
-		this.next = this.last.ledger().next();
+	OpenRecords(RangeReader reader, TimeSource time) {
+		this.last = reader.range();
+		this.ranges = this.last.ranges();
+		this.unread = this.ranges.unread();
+		this.next = reader.hasPending() ? reader.ledger().next() : reader.expectedPosition();
 		this.time = time;
 	}
 

@@ -130,7 +130,7 @@ public final class PartitionViews implements PollStep {
 		this.takenNanos = this.time.nanoTime();
 		this.records = this.intake.partitions()
 			.stream()
-			.map((partition) -> new OpenRecords(partition.ranges(), this.time))
+			.map((partition) -> new OpenRecords(partition.reader(), this.time))
 			.toList();
 		this.latest = this.intake.partitions().stream().sorted(ORDER).map(this::view).toList();
 	}
