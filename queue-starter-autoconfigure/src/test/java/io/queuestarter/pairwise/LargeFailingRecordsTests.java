@@ -15,6 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.testkit.Cases;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -78,7 +79,7 @@ class LargeFailingRecordsTests {
 
 	/** A new owner reads the first record of each deferred key at once. */
 	@ParameterizedTest
-	@ValueSource(booleans = { false, true })
+	@Cases(value = "true", variants = "false")
 	void deferredKeysGiveUpTheirFirstRecords(boolean isDeployed) {
 		this.world = Ledgers.start(ordered());
 		List<Trip> failing = sendFailing(40, 1_000, (trip, number) -> trip.bytes = (number < 40) ? LARGE : 8);
@@ -112,7 +113,7 @@ class LargeFailingRecordsTests {
 
 	/** The simulation's retry delays end at six seconds. */
 	@ParameterizedTest
-	@CsvSource({ "40,false", "40,true", "500,true" })
+	@Cases(value = "40,true", variants = { "40,false", "500,true" })
 	void retriesAreOnTime(int keys, boolean hasBacklog) {
 		this.world = Ledgers.start(ordered());
 		List<Trip> failing = sendFailing(keys, 1, (trip, number) -> trip.millis = 50);
@@ -161,7 +162,7 @@ class LargeFailingRecordsTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "40,150000,20", "7,900000,3", "40,150000,39" })
+	@Cases(value = "7,900000,3", variants = { "40,150000,20", "40,150000,39" })
 	void callsThatNeverReturnStopNoRetryOfAnotherKey(int keys, int bytes, int stuck) {
 		this.world = Ledgers.start(ordered().with("timeout", "1s"));
 		List<Trip> failing = sendFailing(keys, 1, (trip, number) -> trip.bytes = bytes);
@@ -175,8 +176,8 @@ class LargeFailingRecordsTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "pause,1", "pause,20", "rebalance,1", "rebalance,20", "retry,1", "retry,20", "compaction,1",
-			"compaction,20" })
+	@Cases(value = { "pause,1", "rebalance,20", "retry,1", "compaction,1" },
+			variants = { "pause,20", "rebalance,1", "retry,20", "compaction,20" })
 	void droppedFirstRecordsKeepTheirOrder(String event, int batch) {
 		Setup setup = ordered().on(1, 2).withReports();
 		this.world = Ledgers.start((batch > 1) ? setup.withBatches(batch) : setup);

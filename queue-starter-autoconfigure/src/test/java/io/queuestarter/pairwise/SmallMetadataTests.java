@@ -6,10 +6,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.testkit.Cases;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -26,7 +25,7 @@ class SmallMetadataTests {
 
 	/** Each new owner inherits the keys before it knows the limit. */
 	@ParameterizedTest
-	@CsvSource({ "256,3", "512,15", "1000,38", "1024,39", "3000,64" })
+	@Cases(value = { "512,15", "1024,39" }, variants = { "256,3", "1000,38", "3000,64" })
 	void asManyKeysAreDeferredAsFit(int limit, int failing) {
 		Setup setup = Ledgers.strict();
 		start(setup, limit);
@@ -47,7 +46,7 @@ class SmallMetadataTests {
 
 	/** The stop can come before the first regular commit. */
 	@ParameterizedTest
-	@CsvSource({ "256,200", "512,200", "1024,200", "1024,5000", "3000,5000" })
+	@Cases(value = { "512,200", "1024,5000" }, variants = { "256,200", "1024,200", "3000,5000" })
 	void orderlyStopWithAFullWindowRepeatsNothing(int limit, int millis) {
 		Setup setup = Ledgers.strict();
 		start(setup, limit);
@@ -103,7 +102,7 @@ class SmallMetadataTests {
 
 	/** The retries and the tenant's backlog move to the side partition. */
 	@ParameterizedTest
-	@ValueSource(ints = { 256, 1_024 })
+	@Cases(value = "1024", variants = "256")
 	void tenantThatIsDownStopsNoOther(int limit) {
 		Setup setup = new Setup().with("dispatch.tenant-header", "tenant");
 		start(setup, limit);
@@ -120,7 +119,7 @@ class SmallMetadataTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(ints = { 256, 1_024 })
+	@Cases(value = "256", variants = "1024")
 	void freshRecordsGoFirst(int limit) {
 		Setup setup = new Setup().with("fresh-first.after", "1s").with("dispatch.max-in-flight", 50);
 		start(setup, limit);
@@ -162,7 +161,7 @@ class SmallMetadataTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(ints = { 256, 512 })
+	@Cases(value = "256", variants = "512")
 	void pauseOutlastsADeployment(int limit) {
 		Setup setup = Ledgers.strict();
 		start(setup, limit);
