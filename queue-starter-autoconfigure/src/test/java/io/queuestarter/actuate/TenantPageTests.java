@@ -50,6 +50,7 @@ class TenantPageTests extends BrowserVisits {
 			send("fine", 200, "mastercard");
 
 			RigService.patiently().until(processed, (count) -> count == 200);
+			handlers.forEach((each) -> each.hold.awaitArrived(20));
 			assertThat(handlers).allSatisfy((each) -> assertThat(each.hold.arrived()).isEqualTo(20));
 			visit(first, "", null, (page) -> {
 				link(page, Charges.ID).click();
