@@ -86,7 +86,8 @@ public final class ConsumerWiring {
 		Refetcher refetcher = unblocker.refetcher();
 		Gaps gaps = new Gaps(queue.id(), intake, pauses::byContainer, time.nanoTime());
 		Rereader rereader = new Rereader(List.of(refetcher, new Sweeps(intake), gaps), readers,
-				intake::bytesToReadAgain, queue::rereadFailed, time);
+				intake::bytesToReadAgain,
+				(subject, error) -> queue.readFailed("reread", subject + " cannot be read, so they wait", error), time);
 		FreshFirst freshFirst = new FreshFirst(queue, intake, rereader, gaps, positions, time);
 		Committer committer = new Committer(queue, consumer, time, intake, recreatedTopics);
 		PartitionViews views = new PartitionViews(consumer, intake, committer, freshFirst, queue, time);

@@ -520,12 +520,12 @@ public final class Consumers implements ConsumerHost {
 	}
 
 	@Override
-	public void rereadFailed(String subject, @Nullable RuntimeException error) {
+	public void readFailed(String reader, String consequence, @Nullable RuntimeException error) {
 		if (error != null) {
-			this.queue.findings().reportFailedCheck("reread", subject + " cannot be read, so they wait", error);
+			this.queue.findings().reportFailedCheck(reader, consequence, error);
 		}
 		else {
-			this.queue.findings().report("reread", List.of());
+			this.queue.findings().report(reader, List.of());
 		}
 	}
 
@@ -623,17 +623,6 @@ public final class Consumers implements ConsumerHost {
 	@Override
 	public CompletableFuture<GroupDescription> describeGroup() {
 		return this.queue.cluster().groups().apply(this.queue.group());
-	}
-
-	@Override
-	public void readerOpened(@Nullable RuntimeException error) {
-		if (error != null) {
-			this.queue.findings()
-				.reportFailedCheck("reader", "records in side and schedule topics are not read", error);
-		}
-		else {
-			this.queue.findings().report("reader", List.of());
-		}
 	}
 
 	@Override

@@ -143,12 +143,13 @@ public interface ConsumerHost {
 	}
 
 	/**
-	 * Reports that records cannot be read again.
-	 * @param subject the records that wait
+	 * Reports that a consumer outside the group cannot read.
+	 * @param reader the name of that consumer
+	 * @param consequence what that means for its records
 	 * @param error a failure, which the queue shows as a finding, or {@code null} to end
 	 * that finding
 	 */
-	default void rereadFailed(String subject, @Nullable RuntimeException error) {
+	default void readFailed(String reader, String consequence, @Nullable RuntimeException error) {
 	}
 
 	/**
@@ -221,14 +222,6 @@ public interface ConsumerHost {
 
 	/** Reports a successful poll. */
 	void polled(Instant now);
-
-	/**
-	 * Reports the result of creating the consumer for side and schedule topics.
-	 * @param error a failure, which the queue shows as a finding, or {@code null} to end
-	 * that finding
-	 */
-	default void readerOpened(@Nullable RuntimeException error) {
-	}
 
 	/**
 	 * Reports the result of a commit.

@@ -158,7 +158,7 @@ public final class SidePartitions {
 		}
 		this.hasFailed = failure != null;
 		this.failedNanos = nowNanos;
-		this.queue.readerOpened(failure);
+		this.queue.readFailed("side", "records in side and schedule topics are not read", failure);
 		return !this.hasFailed;
 	}
 
