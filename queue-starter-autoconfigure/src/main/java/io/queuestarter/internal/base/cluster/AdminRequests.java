@@ -18,6 +18,7 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.AuthenticationException;
+import org.jspecify.annotations.Nullable;
 import org.springframework.core.NestedExceptionUtils;
 
 /**
@@ -59,17 +60,22 @@ record AdminRequests(AdminConnection connection, Duration timeout, boolean hasDe
 		return (int) Math.min(this.timeout.toMillis(), Integer.MAX_VALUE);
 	}
 
-	DenialBackoff denials(String kind) {
+	private DenialBackoff denials(String kind) {
 		return this.denials.computeIfAbsent(kind, (key) -> new DenialBackoff(this.connection.time()::nanoTime));
 	}
 
 	/**
-	 * Runs a request for one topic or group. With denial backoff, a recent denial is
-	 * thrown instead.
+	 * With denial backoff, returns the recent denial that answers a request for one topic
+	 * or group. Returns null if the request may be sent.
 	 * @param visible lists the resources that the user may see now
 	 */
-	<T> T unlessDenied(String kind, String name, Supplier<Set<String>> visible, Supplier<T> request) {
-		ClusterException denial = this.hasDenialBackoff ? denials(kind).activeDenial(name, visible) : null;
+	@Nullable ClusterException activeDenial(String kind, String name, Supplier<Set<String>> visible) {
+		return this.hasDenialBackoff ? denials(kind).activeDenial(name, visible) : null;
+	}
+
+	/** Runs a request whose permission no list shows, or throws its active denial. */
+	<T> T unlessDenied(String kind, String name, Supplier<T> request) {
+		ClusterException denial = activeDenial(kind, name, Set::of);
 		if (denial != null) {
 			throw denial;
 		}
@@ -91,6 +97,14 @@ record AdminRequests(AdminConnection connection, Duration timeout, boolean hasDe
 	 */
 	<T> T sendAndAwait(String what, Function<Admin, KafkaFuture<T>> request) {
 		return await(what, send(request));
+	}
+
+	/**
+	 * Waits for an answer about one topic or group, and remembers whether it was denied.
+	 * Returns nothing if the topic or group does not exist.
+	 */
+	<T> Optional<T> find(String verb, String kind, String name, KafkaFuture<T> answer) {
+		return denials(kind).sendAndTrack(name, () -> find(verb + " " + kind + " '" + name + "'", answer));
 	}
 
 	/** Waits for an answer. Returns nothing if the topic or group does not exist. */

@@ -22,6 +22,7 @@ import org.apache.kafka.clients.admin.ConsumerGroupListing;
 import org.apache.kafka.clients.admin.DeleteConsumerGroupOffsetsOptions;
 import org.apache.kafka.clients.admin.DescribeConfigsOptions;
 import org.apache.kafka.clients.admin.DescribeConsumerGroupsOptions;
+import org.apache.kafka.clients.admin.DescribeConsumerGroupsResult;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsResult;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
@@ -32,6 +33,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -88,43 +90,30 @@ public final class GroupAdmin {
 	}
 
 	private Function<String, Optional<ConsumerGroupDescription>> requestDescriptions(Set<String> groups) {
-		DenialBackoff denials = this.requests.denials("group");
 		Map<String, ClusterException> denied = new HashMap<>();
-		if (this.requests.hasDenialBackoff()) {
-			groups
-				.forEach((group) -> denied.computeIfAbsent(group, (name) -> denials.activeDenial(name, this::visible)));
-		}
+		groups.forEach((group) -> denied.computeIfAbsent(group, this::activeDenial));
 		List<String> asked = groups.stream().filter((group) -> !denied.containsKey(group)).toList();
 		Map<String, KafkaFuture<ConsumerGroupDescription>> answers = asked.isEmpty() ? Map.of()
-				: this.requests.send((admin) -> admin
-					.describeConsumerGroups(asked,
-							new DescribeConsumerGroupsOptions().timeoutMs(this.requests.timeoutMillis()))
-					.describedGroups());
+				: this.requests.send((admin) -> describe(admin, asked).describedGroups());
 		return (group) -> {
 			KafkaFuture<ConsumerGroupDescription> answer = answers.get(group);
 			if (answer == null) {
 				throw Objects.requireNonNull(denied.get(group));
 			}
-			return denials.sendAndTrack(group, () -> this.requests.find("describe group '" + group + "'", answer));
+			return this.requests.find("describe", "group", group, answer);
 		};
+	}
+
+	private DescribeConsumerGroupsResult describe(Admin admin, Collection<String> groups) {
+		return admin.describeConsumerGroups(groups,
+				new DescribeConsumerGroupsOptions().timeoutMs(this.requests.timeoutMillis()));
 	}
 
 	/**
 	 * Describes a group without waiting. Any failure completes the future exceptionally.
 	 */
 	public CompletableFuture<GroupDescription> requestDescription(String group) {
-		try {
-			return this.requests
-				.send((admin) -> admin.describeConsumerGroups(Set.of(group),
-						new DescribeConsumerGroupsOptions().timeoutMs(this.requests.timeoutMillis()))
-					.all())
-				.toCompletionStage()
-				.thenApply((found) -> GroupDescription.of(found.values().iterator().next()))
-				.toCompletableFuture();
-		}
-		catch (ClusterException ex) {
-			return CompletableFuture.failedFuture(ex);
-		}
+		return requestOne((admin) -> describe(admin, Set.of(group)).all(), GroupDescription::of);
 	}
 
 	/**
@@ -139,19 +128,20 @@ public final class GroupAdmin {
 		if (type == null) {
 			return CompletableFuture.failedFuture(new UnsupportedOperationException("This needs kafka-clients 4"));
 		}
-		try {
-			return this.requests
-				.send((admin) -> admin.describeConfigs(Set.of(new ConfigResource(type, group)),
-						new DescribeConfigsOptions().timeoutMs(this.requests.timeoutMillis()))
-					.all())
-				.toCompletionStage()
-				.thenApply((found) -> found.values()
-					.iterator()
-					.next()
-					.entries()
+		DescribeConfigsOptions options = new DescribeConfigsOptions().timeoutMs(this.requests.timeoutMillis());
+		return requestOne((admin) -> admin.describeConfigs(Set.of(new ConfigResource(type, group)), options).all(),
+				(config) -> config.entries()
 					.stream()
 					.filter((entry) -> entry.value() != null)
-					.collect(Collectors.toMap(ConfigEntry::name, ConfigEntry::value)))
+					.collect(Collectors.toMap(ConfigEntry::name, ConfigEntry::value)));
+	}
+
+	private <K, V, T> CompletableFuture<T> requestOne(Function<Admin, KafkaFuture<Map<K, V>>> request,
+			Function<V, T> reader) {
+		try {
+			return this.requests.send(request)
+				.toCompletionStage()
+				.thenApply((found) -> reader.apply(found.values().iterator().next()))
 				.toCompletableFuture();
 		}
 		catch (ClusterException ex) {
@@ -174,8 +164,7 @@ public final class GroupAdmin {
 	 * if the request failed
 	 */
 	public Supplier<Map<TopicPartition, OffsetAndMetadata>> requestCommits(String group) {
-		DenialBackoff denials = this.requests.denials("group");
-		ClusterException denial = this.requests.hasDenialBackoff() ? denials.activeDenial(group, this::visible) : null;
+		ClusterException denial = activeDenial(group);
 		if (denial != null) {
 			return () -> {
 				throw denial;
@@ -187,8 +176,7 @@ public final class GroupAdmin {
 				.get(group)));
 		return () -> {
 			Map<TopicPartition, OffsetAndMetadata> commits = new HashMap<>();
-			denials.sendAndTrack(group, () -> this.requests.find("read the offsets of group '" + group + "'", answer))
-				.ifPresent(commits::putAll);
+			this.requests.find("read the offsets of", "group", group, answer).ifPresent(commits::putAll);
 			commits.values().removeIf(Objects::isNull);
 			return commits;
 		};
@@ -204,24 +192,19 @@ public final class GroupAdmin {
 
 	/** Commits for a group that has no members. */
 	public void commit(String group, Map<TopicPartition, OffsetAndMetadata> commits) {
+		AlterConsumerGroupOffsetsOptions options = new AlterConsumerGroupOffsetsOptions()
+			.timeoutMs(this.requests.timeoutMillis());
 		this.requests.sendAndAwait("commit for group '" + group + "'",
-				(admin) -> admin
-					.alterConsumerGroupOffsets(group, commits,
-							new AlterConsumerGroupOffsetsOptions().timeoutMs(this.requests.timeoutMillis()))
-					.all());
+				(admin) -> admin.alterConsumerGroupOffsets(group, commits, options).all());
 	}
 
 	/** Deletes commits of a group that has no members. */
 	public void deleteCommits(String group, Set<TopicPartition> partitions) {
-		this.requests
-			.find("delete offsets of group '" + group + "'",
-					this.requests.send(
-							(admin) -> admin
-								.deleteConsumerGroupOffsets(group, partitions,
-										new DeleteConsumerGroupOffsetsOptions()
-											.timeoutMs(this.requests.timeoutMillis()))
-								.all()
-								.thenApply((none) -> true)));
+		DeleteConsumerGroupOffsetsOptions options = new DeleteConsumerGroupOffsetsOptions()
+			.timeoutMs(this.requests.timeoutMillis());
+		KafkaFuture<Void> answer = this.requests
+			.send((admin) -> admin.deleteConsumerGroupOffsets(group, partitions, options).all());
+		this.requests.find("delete offsets of group '" + group + "'", answer.thenApply((none) -> true));
 	}
 
 	/**
@@ -242,6 +225,10 @@ public final class GroupAdmin {
 			.stream()
 			.map(ConsumerGroupListing::groupId)
 			.collect(Collectors.toSet());
+	}
+
+	private @Nullable ClusterException activeDenial(String group) {
+		return this.requests.activeDenial("group", group, this::visible);
 	}
 
 	/**

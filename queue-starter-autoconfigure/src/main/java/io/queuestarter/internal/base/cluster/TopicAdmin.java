@@ -88,20 +88,19 @@ public final class TopicAdmin {
 	 */
 	public Map<String, TopicState> states(Collection<String> topics) {
 		Map<String, TopicState> states = new HashMap<>();
-		DenialBackoff denials = this.requests.denials("topic");
 		Set<String> asked = new HashSet<>();
 		for (String topic : topics) {
 			if (topic.length() > TopicState.MAX_NAME_LENGTH) {
 				states.put(topic, TopicState.absent(topic));
 			}
-			else if (this.requests.hasDenialBackoff() && denials.activeDenial(topic, this::names) != null) {
+			else if (this.requests.activeDenial("topic", topic, this::names) != null) {
 				states.put(topic, TopicState.denied(topic));
 			}
 			else {
 				asked.add(topic);
 			}
 		}
-		describe(asked).forEach((topic, answer) -> states.put(topic, state(topic, answer, denials)));
+		describe(asked).forEach((topic, answer) -> states.put(topic, state(topic, answer)));
 		return states;
 	}
 
@@ -121,9 +120,9 @@ public final class TopicAdmin {
 		return new DescribeTopicsOptions().includeAuthorizedOperations(true).timeoutMs(this.requests.timeoutMillis());
 	}
 
-	private TopicState state(String topic, KafkaFuture<TopicDescription> answer, DenialBackoff denials) {
+	private TopicState state(String topic, KafkaFuture<TopicDescription> answer) {
 		try {
-			return denials.sendAndTrack(topic, () -> this.requests.find("describe topic '" + topic + "'", answer))
+			return this.requests.find("describe", "topic", topic, answer)
 				.map(TopicState::of)
 				.orElseGet(() -> TopicState.absent(topic));
 		}
@@ -209,7 +208,7 @@ public final class TopicAdmin {
 
 	private Map<String, LogDirDescription> directories(int broker) {
 		DescribeLogDirsOptions options = new DescribeLogDirsOptions().timeoutMs(this.requests.timeoutMillis());
-		return this.requests.unlessDenied("sizes", "cluster", Set::of,
+		return this.requests.unlessDenied("sizes", "cluster",
 				() -> this.requests.sendAndAwait("read the sizes of partitions", (admin) -> Objects
 					.requireNonNull(admin.describeLogDirs(List.of(broker), options).descriptions().get(broker))));
 	}
@@ -331,11 +330,7 @@ public final class TopicAdmin {
 	/** Whether the cluster would create a topic with its defaults. Creates nothing. */
 	public boolean mayCreate(String topic) {
 		try {
-			this.requests
-				.sendAndAwait("validate topic '" + topic + "'",
-						(admin) -> admin.createTopics(List.of(new NewTopic(topic, Optional.empty(), Optional.empty())),
-								new CreateTopicsOptions().validateOnly(true).timeoutMs(this.requests.timeoutMillis()))
-							.all());
+			requestCreation(new NewTopic(topic, Optional.empty(), Optional.empty()), true);
 			return true;
 		}
 		catch (ClusterException ex) {
@@ -351,11 +346,7 @@ public final class TopicAdmin {
 	boolean create(NewTopic topic) {
 
 		try {
-			this.requests.sendAndAwait("create topic '" + topic.name() + "'",
-					(admin) -> admin
-						.createTopics(List.of(topic),
-								new CreateTopicsOptions().timeoutMs(this.requests.timeoutMillis()))
-						.all());
+			requestCreation(topic, false);
 			return true;
 		}
 		catch (ClusterException ex) {
@@ -366,12 +357,19 @@ public final class TopicAdmin {
 		}
 	}
 
+	private void requestCreation(NewTopic topic, boolean validateOnly) {
+		CreateTopicsOptions options = new CreateTopicsOptions().validateOnly(validateOnly)
+			.timeoutMs(this.requests.timeoutMillis());
+		this.requests.sendAndAwait((validateOnly ? "validate" : "create") + " topic '" + topic.name() + "'",
+				(admin) -> admin.createTopics(List.of(topic), options).all());
+	}
+
 	/**
 	 * Runs the attempts to create a topic. With denial backoff, a recent refusal is
 	 * thrown instead.
 	 */
 	TopicState unlessRefused(String topic, Supplier<TopicState> attempts) {
-		return this.requests.unlessDenied("create", topic, Set::of, attempts);
+		return this.requests.unlessDenied("create", topic, attempts);
 	}
 
 	/**
