@@ -46,16 +46,13 @@ public record KafkaScripts(String server) {
 			.collect(Collectors.joining());
 	}
 
-	/** Command that creates a topic with the replicas and settings of {@code safety}. */
-	public String create(String topic, int partitions, TopicSafety safety) {
+	/** Command that creates a topic with one combination of {@link TopicChoices}. */
+	public String create(String topic, int partitions, Map<String, String> choice) {
+		Map<String, String> settings = new TreeMap<>(choice);
+		String replicas = settings.remove(TopicChoices.REPLICAS);
 		return script("topics") + " --create --topic " + quoted(topic) + " --partitions " + partitions
-				+ " --replication-factor " + safety.replicas() + " --config " + join(safety.settings(), " --config ");
-	}
-
-	/** Command that creates a topic with the default number of replicas. */
-	public String create(String topic, int partitions, Map<String, String> settings) {
-		return script("topics") + " --create --topic " + quoted(topic) + " --partitions " + partitions + " --config "
-				+ join(new TreeMap<>(settings), " --config ");
+				+ ((replicas != null) ? " --replication-factor " + replicas : "") + " --config "
+				+ join(settings, " --config ");
 	}
 
 	/**

@@ -13,8 +13,11 @@ import java.util.stream.Stream;
  * Settings are added by importance, each with its fallbacks. For example, "3 replicas or
  * the default", then "7 days of retention or the default" gives four combinations: (3, 7
  * days), (3, default), (default, 7 days) and (default, default).
+ *
+ * @param all every combination, the best first. All are needed, because a policy may
+ * refuse one setting and require another
  */
-public final class TopicChoices {
+public record TopicChoices(List<Map<String, String>> all) {
 
 	/** Has no settings. */
 	public static final TopicChoices NONE = new TopicChoices(List.of(Map.of()));
@@ -26,12 +29,6 @@ public final class TopicChoices {
 	 * The key for the number of replicas, which Kafka does not treat as a topic setting.
 	 */
 	static final String REPLICAS = "replication.factor";
-
-	private final List<Map<String, String>> combinations;
-
-	private TopicChoices(List<Map<String, String>> combinations) {
-		this.combinations = combinations;
-	}
 
 	/**
 	 * Adds a setting that is less important than the earlier ones.
@@ -48,7 +45,7 @@ public final class TopicChoices {
 	 * @param alternatives their combinations, the best first
 	 */
 	TopicChoices thenOneOf(List<Map<String, String>> alternatives) {
-		return new TopicChoices(this.combinations.stream()
+		return new TopicChoices(this.all.stream()
 			.flatMap((earlier) -> alternatives.stream().distinct().map((added) -> union(earlier, added)))
 			.toList());
 	}
@@ -69,15 +66,7 @@ public final class TopicChoices {
 
 	/** Returns the settings that apply if nothing is refused. */
 	public Map<String, String> best() {
-		return this.combinations.get(0);
-	}
-
-	/**
-	 * Returns every combination, the best first. All are needed, because a policy may
-	 * refuse one setting and require another.
-	 */
-	List<Map<String, String>> all() {
-		return this.combinations;
+		return this.all.get(0);
 	}
 
 }

@@ -147,11 +147,7 @@ public final class TopicSafety {
 	 * of the brokers' disks than their originals.
 	 */
 	private Map<String, String> tiering() {
-		List<Config> tiered = this.configs.stream()
-			.filter((config) -> entry(config, TopicConfig.REMOTE_LOG_STORAGE_ENABLE_CONFIG)
-				.filter((entry) -> Boolean.parseBoolean(entry.value()))
-				.isPresent())
-			.toList();
+		List<Config> tiered = this.configs.stream().filter((config) -> TopicRetention.of(config).isTiered()).toList();
 		Map<String, String> settings = new TreeMap<>();
 		if (!tiered.isEmpty()) {
 			settings.put(TopicConfig.REMOTE_LOG_STORAGE_ENABLE_CONFIG, "true");
@@ -181,7 +177,7 @@ public final class TopicSafety {
 	 * Returns the settings with fallbacks for values that the cluster refuses, the most
 	 * important setting first.
 	 */
-	TopicChoices choices() {
+	public TopicChoices choices() {
 		String brokerDefault = TopicChoices.DEFAULT;
 		Map<String, String> settings = settings();
 		UnaryOperator<String> best = (name) -> settings.getOrDefault(name, brokerDefault);

@@ -76,14 +76,6 @@ public final class WrittenTopics {
 	}
 
 	/**
-	 * Creates a topic that is as safe as its sources. Settings that the cluster refuses
-	 * are replaced or left out.
-	 */
-	public TopicState create(String topic, int partitions, TopicSafety safety) {
-		return create(topic, partitions, safety.choices());
-	}
-
-	/**
 	 * Creates a topic with the first combination of settings that the cluster accepts,
 	 * and waits until it can be described.
 	 */

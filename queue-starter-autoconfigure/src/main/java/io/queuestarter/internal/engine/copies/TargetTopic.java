@@ -14,6 +14,7 @@ import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.cluster.ClusterException;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.base.cluster.KafkaScripts;
+import io.queuestarter.internal.base.cluster.TopicChoices;
 import io.queuestarter.internal.base.cluster.TopicRetention;
 import io.queuestarter.internal.base.cluster.TopicSafety;
 import io.queuestarter.internal.base.cluster.TopicState;
@@ -76,14 +77,14 @@ public record TargetTopic(String name, Destination.Kind kind, List<String> sourc
 			case DEAD_LETTER, SIDE, FORWARD ->
 				models.stream().mapToInt((source) -> source.partitions().size()).max().orElseThrow();
 		};
-		TopicSafety safety = safety(models, cluster.topics().configs(models));
+		TopicChoices choices = safety(models, cluster.topics().configs(models)).choices();
 		String advice = "Set another topic with " + this.kind.alternative + ". Or create it:\n"
-				+ cluster.scripts().create(this.name, partitions, safety);
+				+ cluster.scripts().create(this.name, partitions, choices.best());
 		if (creator == null) {
 			throw new QueueException(this + " does not exist, and dlq.create is false. " + advice, null);
 		}
 		try {
-			return creator.create(this.name, partitions, safety);
+			return creator.create(this.name, partitions, choices);
 		}
 		catch (ClusterException ex) {
 			throw new QueueException(this + " does not exist and could not be created: "

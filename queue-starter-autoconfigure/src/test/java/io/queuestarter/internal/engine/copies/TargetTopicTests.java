@@ -121,7 +121,8 @@ class TargetTopicTests {
 		TargetTopic side = new TargetTopic(source + "-retry", Kind.SIDE, List.of(source));
 
 		TopicState created = cluster.writtenTopics()
-			.create(side.name(), 1, side.safety(List.of(cluster.topics().state(source)), Map.of(source, tiered)));
+			.create(side.name(), 1,
+					side.safety(List.of(cluster.topics().state(source)), Map.of(source, tiered)).choices());
 
 		Config config = cluster.topics().configs(List.of(created)).get(side.name());
 		assertThat(List.of("remote.storage.enable", "retention.ms")).map((name) -> config.get(name).value())
