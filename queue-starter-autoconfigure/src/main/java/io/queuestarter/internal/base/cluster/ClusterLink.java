@@ -4,15 +4,13 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
-import org.apache.kafka.clients.producer.Producer;
-
 /**
  * Refers to the cluster that one queue currently uses. An application may switch to other
  * bootstrap servers at run time. The link follows only when the queue creates new
  * consumers, so that copies are written to the cluster from which their records were
  * read. <em>Thread-safe.</em>
  */
-public final class ClusterLink implements Supplier<KafkaCluster>, CopyProducers {
+public final class ClusterLink implements Supplier<KafkaCluster> {
 
 	private final Supplier<KafkaCluster> configured;
 
@@ -42,26 +40,6 @@ public final class ClusterLink implements Supplier<KafkaCluster>, CopyProducers 
 	@Override
 	public KafkaCluster get() {
 		return Objects.requireNonNull(this.current.get());
-	}
-
-	@Override
-	public Producer<byte[], byte[]> of(String topic, Compression compression) {
-		return get().producers().of(topic, compression);
-	}
-
-	@Override
-	public boolean onWriteFailure(String topic, Throwable error) {
-		return get().producers().onWriteFailure(topic, error);
-	}
-
-	@Override
-	public boolean hasOutage(String topic) {
-		return get().producers().hasOutage(topic);
-	}
-
-	@Override
-	public void reset() {
-		get().producers().reset();
 	}
 
 }

@@ -32,13 +32,9 @@ public record Failure(DeadLetterReason reason, int attempts, Throwable error, @N
 	public static final Failure DUE_NOW = new Failure(DeadLetterReason.REFUSED, 0,
 			new QueueException("Could not be moved to the side topic", null));
 
-	public Failure(DeadLetterReason reason, int attempts, Throwable error, @Nullable RetryState retry) {
-		this(reason, attempts, error, retry, null);
-	}
-
 	/** Creates the failure of a dead letter. */
 	public Failure(DeadLetterReason reason, int attempts, Throwable error) {
-		this(reason, attempts, error, null);
+		this(reason, attempts, error, null, null);
 	}
 
 }

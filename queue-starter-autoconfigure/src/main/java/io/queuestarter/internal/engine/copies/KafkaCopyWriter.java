@@ -12,6 +12,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -80,7 +81,7 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 
 	private final CopySettings settings;
 
-	private final CopyProducers producers;
+	private final Supplier<CopyProducers> producers;
 
 	private final CopyTopics topics;
 
@@ -124,7 +125,7 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 	 * @param timer runs its tasks one after the other; if it is {@code null}, the writer
 	 * creates a thread of its own
 	 */
-	public KafkaCopyWriter(CopySettings settings, CopyProducers producers, CopyTopics topics, TimeSource time,
+	public KafkaCopyWriter(CopySettings settings, Supplier<CopyProducers> producers, CopyTopics topics, TimeSource time,
 			QueueThreads threads, @Nullable ScheduledExecutorService timer) {
 		this.settings = settings;
 		this.producers = producers;
@@ -152,12 +153,12 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 		if (!destination.kind().isRead) {
 			delivery.noteWait(WaitReason.DEAD_LETTER, Delivery.NOT_KNOWN);
 		}
-		publish(PendingCopy.of(delivery, failure, destination));
+		publish(PendingCopy.of(delivery, failure, destination, null));
 	}
 
 	@Override
 	public void offer(Delivery delivery, Failure failure, Destination destination, Runnable otherwise) {
-		publish(PendingCopy.of(delivery, failure, destination).orElse(otherwise));
+		publish(PendingCopy.of(delivery, failure, destination, otherwise));
 	}
 
 	private void publish(PendingCopy copy) {
@@ -194,11 +195,7 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 	}
 
 	private void send(PendingCopy copy) {
-		send(copy, Form.FULL);
-	}
-
-	private void send(PendingCopy copy, Form form) {
-		send(copy, form, Compression.CONFIGURED);
+		send(copy, Form.FULL, Compression.CONFIGURED);
 	}
 
 	private void send(PendingCopy copy, Form form, Compression compression) {
@@ -222,7 +219,7 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 		String topic = copy.destination().topic();
 		try {
 			ensure(delivery.range().role().source(), topic, copy.destination().kind());
-			Producer<byte[], byte[]> producer = this.producers.of(topic, compression);
+			Producer<byte[], byte[]> producer = this.producers.get().of(topic, compression);
 			ProducerRecord<byte[], byte[]> written = copy.toProducerRecord(record, form, this.settings,
 					() -> producer.partitionsFor(topic).size(), backlog(copy).timestamps().next(), this.time);
 			addListenerHeader(copy, written.headers());
@@ -383,7 +380,7 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 		}
 		if (WriteErrors.isOtherRecordRefused(error)) {
 			copy.hold();
-			schedule(() -> send(copy, form), this.settings.firstPause(), copy);
+			schedule(() -> send(copy, form, Compression.CONFIGURED), this.settings.firstPause(), copy);
 			return;
 		}
 		hold(copy);
@@ -393,7 +390,7 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 					+ "' refuses the timestamps of copies, because the clocks of this host and the broker differ; synchronize them",
 					error));
 		}
-		else if (!this.producers.onWriteFailure(topic, error)) {
+		else if (!this.producers.get().onWriteFailure(topic, error)) {
 			topicFailed(copy, error);
 		}
 		else if (!backlog(copy).isPausing()) {
@@ -439,7 +436,7 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 		boolean dead = copy.isDeadLetter();
 		Destination fallback = fallbackOf(copy);
 		if (form == Form.FULL) {
-			send(copy, Form.BRIEF);
+			send(copy, Form.BRIEF, Compression.CONFIGURED);
 			return;
 		}
 		if (fallback != null) {
@@ -448,7 +445,7 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 		}
 		boolean merged = copy.delivery().range().role().isMerge();
 		if (form == Form.BRIEF && dead && !merged && this.settings.onTooLarge() == TooLarge.STUB) {
-			send(copy, Form.STUB);
+			send(copy, Form.STUB, Compression.CONFIGURED);
 			return;
 		}
 		String limit = Compression.clientLimit(error);

@@ -62,13 +62,9 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 	private static final Duration MAX_SCHEDULED_AGE = Duration.ofHours(1);
 
 	/** Creates a pending copy with the log context of the calling thread. */
-	static PendingCopy of(Delivery delivery, Failure failure, Destination destination) {
-		return new PendingCopy(delivery, failure, destination, LogContext.current(), new AtomicBoolean(), null);
-	}
-
-	/** Makes the copy optional. The action runs if it cannot be written. */
-	PendingCopy orElse(Runnable action) {
-		return new PendingCopy(this.delivery, this.failure, this.destination, this.log, this.withdrawn, action);
+	static PendingCopy of(Delivery delivery, Failure failure, Destination destination,
+			@Nullable Runnable onNotWritten) {
+		return new PendingCopy(delivery, failure, destination, LogContext.current(), new AtomicBoolean(), onNotWritten);
 	}
 
 	/**

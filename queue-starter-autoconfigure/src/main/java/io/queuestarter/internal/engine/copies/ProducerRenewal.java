@@ -1,5 +1,7 @@
 package io.queuestarter.internal.engine.copies;
 
+import java.util.function.Supplier;
+
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.RetriableException;
 import org.jspecify.annotations.Nullable;
@@ -24,12 +26,12 @@ final class ProducerRenewal {
 
 	private final String queue;
 
-	private final CopyProducers producers;
+	private final Supplier<CopyProducers> producers;
 
 	/** The last write error that may be caused by the producer itself. */
 	private @Nullable Throwable possibleProducerError;
 
-	ProducerRenewal(String queue, CopyProducers producers) {
+	ProducerRenewal(String queue, Supplier<CopyProducers> producers) {
 		this.queue = queue;
 		this.producers = producers;
 	}
@@ -51,8 +53,8 @@ final class ProducerRenewal {
 	void renewIfFailed(String topic) {
 		Throwable error = this.possibleProducerError;
 		this.possibleProducerError = null;
-		if (error != null && !(error instanceof RetriableException && this.producers.hasOutage(topic))) {
-			this.producers.reset();
+		if (error != null && !(error instanceof RetriableException && this.producers.get().hasOutage(topic))) {
+			this.producers.get().reset();
 		}
 	}
 
@@ -61,11 +63,11 @@ final class ProducerRenewal {
 	 * progress, although the cluster has no outage.
 	 */
 	void renewIfStuck(TopicBacklog backlog, long nowNanos) {
-		if (backlog.unanswered().isProducerStuck(() -> this.producers.hasOutage(backlog.topic()), nowNanos)) {
+		if (backlog.unanswered().isProducerStuck(() -> this.producers.get().hasOutage(backlog.topic()), nowNanos)) {
 			LOGGER.warn(
 					"Queue '{}' replaces the producer, because its writes to '{}' stay unacknowledged although the brokers answer. If they were stored, their records are copied twice",
 					this.queue, backlog.topic());
-			this.producers.reset();
+			this.producers.get().reset();
 		}
 	}
 

@@ -166,7 +166,7 @@ public final class RecordInterventions {
 		long due = (left > 0) ? now.plusNanos(left).toEpochMilli() + 1 : now.toEpochMilli();
 		long working = circuit.workingNanos(delivery.tenantOrNull(), this.time.nanoTime());
 		return new Failure(failure.reason(), delivery.attempts(), failure.error(),
-				delivery.failedAttempts().toRetryState(now.toEpochMilli(), working, due));
+				delivery.failedAttempts().toRetryState(now.toEpochMilli(), working, due), null);
 	}
 
 	/**

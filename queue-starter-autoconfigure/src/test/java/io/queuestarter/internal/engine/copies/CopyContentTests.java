@@ -196,7 +196,7 @@ class CopyContentTests {
 	/** Writes a retry that is due in a minute, and reads it from the schedule topic. */
 	private Delivery scheduleRetry(int retries) {
 		RetryState retry = new RetryState(2, 1, retries, 500, this.rig.now().plusSeconds(60).toEpochMilli());
-		this.rig.publish(this.rig.poll(), new Failure(DeadLetterReason.BLOCKING, 3, CopyRig.NACK.error(), retry),
+		this.rig.publish(this.rig.poll(), new Failure(DeadLetterReason.BLOCKING, 3, CopyRig.NACK.error(), retry, null),
 				CopyRig.SCHEDULE);
 		return this.rig.pollLastCopy(TopicRole.schedule("orders"));
 	}

@@ -127,7 +127,7 @@ final class CopyRig implements CopyProducers, TimeSource {
 	/** The writer. The first call fixes its settings. */
 	KafkaCopyWriter writer() {
 		if (this.writer == null) {
-			this.writer = new KafkaCopyWriter(settings(), this, (source, topic, kind) -> {
+			this.writer = new KafkaCopyWriter(settings(), () -> this, (source, topic, kind) -> {
 				this.checkedTopics.add(topic);
 				this.topics.ensure(source, topic, kind);
 			}, this, QueueThreads.SHARED, this.timer);

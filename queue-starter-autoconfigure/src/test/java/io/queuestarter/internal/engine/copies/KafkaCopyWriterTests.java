@@ -126,7 +126,7 @@ class KafkaCopyWriterTests {
 		this.rig.onSend = (write) -> thread.complete(Thread.currentThread().getName());
 		Delivery sent = this.rig.poll();
 		Delivery late = this.rig.poll();
-		KafkaCopyWriter writer = new KafkaCopyWriter(this.rig.settings(), this.rig, CopyTopics.NONE, this.rig,
+		KafkaCopyWriter writer = new KafkaCopyWriter(this.rig.settings(), () -> this.rig, CopyTopics.NONE, this.rig,
 				QueueThreads.SHARED, null);
 		try (writer) {
 			writer.publish(sent, CopyRig.NACK, CopyRig.DLQ);

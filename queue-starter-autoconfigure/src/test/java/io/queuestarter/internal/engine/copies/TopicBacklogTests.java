@@ -76,7 +76,7 @@ class TopicBacklogTests {
 		for (int number = 0; number < count; number++) {
 			PendingCopy copy = PendingCopy.of(
 					this.range.admit(Records.record(Records.partition(0), this.offset++, 10), RecordContext.DEFAULT, 0),
-					Failure.NONE, new Destination(Destination.Kind.DEAD_LETTER, "orders-dlq"));
+					Failure.NONE, new Destination(Destination.Kind.DEAD_LETTER, "orders-dlq"), null);
 			if (!this.backlog.queue(copy)) {
 				send(copy);
 			}

@@ -44,7 +44,7 @@ public class ManualRuntime extends QueueRuntime {
 
 			@Override
 			public ClusterAccess accessTo(ClusterLink cluster, CopyTopics targets) {
-				return new ClusterAccess(producers, CopyTopics.NONE, null, (group) -> new CompletableFuture<>());
+				return new ClusterAccess(() -> producers, CopyTopics.NONE, null, (group) -> new CompletableFuture<>());
 			}
 
 		};

@@ -209,7 +209,8 @@ public class QueueRuntime implements AutoCloseable {
 	}
 
 	public ClusterAccess accessTo(ClusterLink cluster, CopyTopics targets) {
-		return new ClusterAccess(cluster, targets, (names) -> cluster.get().topics().requestDescriptions(names),
+		return new ClusterAccess(() -> cluster.get().producers(), targets,
+				(names) -> cluster.get().topics().requestDescriptions(names),
 				(group) -> cluster.get().groups().requestDescription(group));
 	}
 
