@@ -175,7 +175,7 @@ public final class CrashSearch implements PollStep {
 	private void markTogether(long nowNanos) {
 		List<MarkedRunPhase> phases = new ArrayList<>();
 		for (Watch watch : this.watches.values()) {
-			if (!(watch.phase instanceof MarkedRunPhase phase && phase.isFirstStep())) {
+			if (!(watch.phase instanceof MarkedRunPhase phase) || phase.isRepeat()) {
 				return;
 			}
 			phases.add(phase);

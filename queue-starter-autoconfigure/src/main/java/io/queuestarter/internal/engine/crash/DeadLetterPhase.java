@@ -5,7 +5,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.internal.engine.delivery.range.Suspects;
 import io.queuestarter.internal.engine.ledger.CrashMark;
 
 /**
@@ -17,7 +16,7 @@ import io.queuestarter.internal.engine.ledger.CrashMark;
  * topic, or is not settled within ten seconds, they run once the new count of crashes is
  * committed. From nine crashes on, they keep waiting. <em>Consumer thread only.</em>
  */
-final class DeadLetterPhase implements CrashSearchPhase {
+final class DeadLetterPhase extends CrashSearchPhase {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(CrashSearch.class);
 
@@ -26,12 +25,6 @@ final class DeadLetterPhase implements CrashSearchPhase {
 	 * either.
 	 */
 	private static final int CRASHES_TO_STOP_PARTITION = 9;
-
-	private final CrashHost host;
-
-	private final SearchedPartition partition;
-
-	private final Suspects suspects;
 
 	/** Names the crashing record, and counts the last crash. */
 	private final CrashMark culpritMark;
@@ -50,9 +43,7 @@ final class DeadLetterPhase implements CrashSearchPhase {
 	private boolean mayOthersRun;
 
 	DeadLetterPhase(CrashHost host, SearchedPartition partition, CrashMark culpritMark, long nowNanos) {
-		this.host = host;
-		this.partition = partition;
-		this.suspects = partition.suspects();
+		super(host, partition);
 		this.culpritMark = culpritMark;
 		this.inheritedMark = this.suspects.mark().crash();
 		this.startNanos = nowNanos;
@@ -60,7 +51,7 @@ final class DeadLetterPhase implements CrashSearchPhase {
 	}
 
 	@Override
-	public @Nullable CrashSearchPhase advance(long nowNanos) {
+	@Nullable CrashSearchPhase advance(long nowNanos) {
 		if (this.culprit == null) {
 			this.culprit = this.suspects.first(this::isCulprit);
 			if (this.culprit != null) {
@@ -121,17 +112,12 @@ final class DeadLetterPhase implements CrashSearchPhase {
 	}
 
 	@Override
-	public CrashMark markOnRevocation() {
+	CrashMark markOnRevocation() {
 		return this.inheritedMark;
 	}
 
 	@Override
-	public long commitIntervalNanos(long nowNanos) {
-		return this.partition.isStored(this.suspects.mark().crash()) ? Long.MAX_VALUE : 0;
-	}
-
-	@Override
-	public boolean needsShortPoll() {
+	boolean needsShortPoll() {
 		return !this.isDecided;
 	}
 

@@ -31,7 +31,7 @@ import io.queuestarter.internal.engine.ledger.OffsetRanges;
  * the number of records that may have caused a further crash. <em>Consumer thread
  * only.</em>
  */
-final class MarkedRunPhase implements CrashSearchPhase {
+final class MarkedRunPhase extends CrashSearchPhase {
 
 	/** In this phase, commits are this many times as frequent as usual. */
 	private static final int COMMIT_SPEEDUP = 10;
@@ -59,10 +59,6 @@ final class MarkedRunPhase implements CrashSearchPhase {
 	 * call may take very long.
 	 */
 	private static final long MAX_SUSPECT_WAIT_NANOS = TimeUnit.SECONDS.toNanos(30);
-
-	private final CrashHost host;
-
-	private final SearchedPartition partition;
 
 	private final CrashMark mark;
 
@@ -99,8 +95,7 @@ final class MarkedRunPhase implements CrashSearchPhase {
 	private boolean isHeld = true;
 
 	MarkedRunPhase(CrashHost host, SearchedPartition partition, CrashMark mark, long nowNanos) {
-		this.host = host;
-		this.partition = partition;
+		super(host, partition);
 		this.mark = mark;
 		this.possiblyStarted = OffsetRanges.union(partition.ranges()
 			.all()
@@ -123,7 +118,7 @@ final class MarkedRunPhase implements CrashSearchPhase {
 	}
 
 	@Override
-	public @Nullable CrashSearchPhase advance(long nowNanos) {
+	@Nullable CrashSearchPhase advance(long nowNanos) {
 		// The mark is set only when there are records, so an idle partition gets none.
 		if (!this.hasSeenRecords
 				&& (this.partition.hasArrivals() || hasRecords() || this.state.compareTo(State.MARKED) > 0)) {
@@ -141,11 +136,11 @@ final class MarkedRunPhase implements CrashSearchPhase {
 		if (this.state == State.MARKING && (isOver || this.partition.isStored(this.mark))
 				&& (!this.host.suspectLock().isExclusiveRequested()
 						|| nowNanos - this.untilNanos >= MAX_SUSPECT_WAIT_NANOS)) {
-			this.partition.suspects().suspect(null);
+			this.suspects.suspect(null);
 
 			enter(State.MARKED, nowNanos + shortIntervalNanos() * START_COMMITS);
 		}
-		else if (this.state == State.MARKED && this.partition.suspects().hasStarted()) {
+		else if (this.state == State.MARKED && this.suspects.hasStarted()) {
 			enter(State.FIRST_RECORDS, nowNanos + shortIntervalNanos());
 		}
 		else if (this.state.compareTo(State.MARKED) >= 0 && this.hasSeenRecords && isOver
@@ -158,14 +153,9 @@ final class MarkedRunPhase implements CrashSearchPhase {
 
 	private void setMark(long nowNanos) {
 		if (this.state == State.IDLE) {
-			this.partition.suspects().mark(this.mark);
+			this.suspects.mark(this.mark);
 			enter(State.MARKING, nowNanos + MAX_MARK_WAIT_NANOS);
 		}
-	}
-
-	/** Whether this is the step {@code START}, which follows no known crash. */
-	boolean isFirstStep() {
-		return !isRepeat();
 	}
 
 	/** Whether records wait for the commit of the mark. */
@@ -244,7 +234,8 @@ final class MarkedRunPhase implements CrashSearchPhase {
 		return this.partition.ranges().sum(PartitionRange::outstanding) > 0;
 	}
 
-	private boolean isRepeat() {
+	/** Whether a known crash came before. Otherwise this is the step {@code START}. */
+	boolean isRepeat() {
 		return this.mark.step() == Step.REPEAT;
 	}
 
@@ -296,12 +287,12 @@ final class MarkedRunPhase implements CrashSearchPhase {
 	 * the step before the current step.
 	 */
 	@Override
-	public CrashMark markOnRevocation() {
+	CrashMark markOnRevocation() {
 		return isRepeat() ? new CrashMark(Step.START, this.mark.crashes() - 1) : CrashMark.NONE;
 	}
 
 	@Override
-	public long commitIntervalNanos(long nowNanos) {
+	long commitIntervalNanos(long nowNanos) {
 		if (this.isHeld && this.state.compareTo(State.MARKED) >= 0) {
 			return 0;
 		}
@@ -315,7 +306,7 @@ final class MarkedRunPhase implements CrashSearchPhase {
 	}
 
 	@Override
-	public boolean needsShortPoll() {
+	boolean needsShortPoll() {
 		return (this.isHeld || isRepeat()) && this.state != State.IDLE;
 	}
 

@@ -11,7 +11,6 @@ import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
-import io.queuestarter.internal.engine.delivery.range.Suspects;
 import io.queuestarter.internal.engine.ledger.CrashMark;
 import io.queuestarter.internal.engine.ledger.CrashMark.Step;
 
@@ -30,7 +29,7 @@ import io.queuestarter.internal.engine.ledger.CrashMark.Step;
  * <p>
  * <em>Consumer thread only.</em>
  */
-final class OneAtATimePhase implements CrashSearchPhase {
+final class OneAtATimePhase extends CrashSearchPhase {
 
 	/**
 	 * Longest wait for the record of the last crash, because it may have been deleted, or
@@ -63,12 +62,6 @@ final class OneAtATimePhase implements CrashSearchPhase {
 	 * costs less than hours of single records.
 	 */
 	private static final long MAX_DURATION_NANOS = TimeUnit.MINUTES.toNanos(30);
-
-	private final CrashHost host;
-
-	private final SearchedPartition partition;
-
-	private final Suspects suspects;
 
 	/**
 	 * The step of this owner, with the crashes so far and any record of the last crash.
@@ -108,9 +101,7 @@ final class OneAtATimePhase implements CrashSearchPhase {
 	private boolean isChosen;
 
 	OneAtATimePhase(CrashHost host, SearchedPartition partition, CrashMark plan, long nowNanos) {
-		this.host = host;
-		this.partition = partition;
-		this.suspects = partition.suspects();
+		super(host, partition);
 		this.plan = plan;
 		this.markWithoutSuspect = isAlone() ? this.suspects.mark().crash() : plan;
 		this.startNanos = nowNanos;
@@ -146,7 +137,7 @@ final class OneAtATimePhase implements CrashSearchPhase {
 	}
 
 	@Override
-	public @Nullable CrashSearchPhase advance(long nowNanos) {
+	@Nullable CrashSearchPhase advance(long nowNanos) {
 		// There is no new limit while the record of the last crash is still missing,
 		// because the limit could keep that record out of the ledger.
 		if (!isAlone() || this.namedSuspect != null || recordOfLastCrash() != null) {
@@ -210,7 +201,7 @@ final class OneAtATimePhase implements CrashSearchPhase {
 	 * still waits for that commit or runs.
 	 */
 	private boolean startOrAwait(Delivery delivery) {
-		if (!this.isChosen && this.partition.isStored(this.suspects.mark().crash())) {
+		if (!this.isChosen && isMarkStored()) {
 			this.isChosen = true;
 			this.suspects.choose(delivery);
 		}
@@ -323,22 +314,12 @@ final class OneAtATimePhase implements CrashSearchPhase {
 	}
 
 	@Override
-	public CrashMark markOnRevocation() {
+	CrashMark markOnRevocation() {
 		return (isAlone() && hasPassed()) ? CrashMark.NONE : this.markWithoutSuspect;
 	}
 
 	private boolean hasPassed() {
 		return this.namedSuspect != null && this.namedSuspect.state() == DeliveryState.SETTLED;
-	}
-
-	@Override
-	public long commitIntervalNanos(long nowNanos) {
-		return this.partition.isStored(this.suspects.mark().crash()) ? Long.MAX_VALUE : 0;
-	}
-
-	@Override
-	public boolean needsShortPoll() {
-		return true;
 	}
 
 }

@@ -9,7 +9,6 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
-import io.queuestarter.internal.engine.delivery.range.Suspects;
 import io.queuestarter.internal.engine.ledger.CrashMark;
 
 /**
@@ -28,17 +27,13 @@ import io.queuestarter.internal.engine.ledger.CrashMark;
  * wrong, the next owner is no closer, so it waits for each call to end instead.
  * <em>Consumer thread only.</em>
  */
-final class WideningPhase implements CrashSearchPhase {
+final class WideningPhase extends CrashSearchPhase {
 
 	/**
 	 * Time for which a suspect runs beside long calls before the commit names the next
 	 * suspect.
 	 */
 	private static final long LATEST_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-
-	private final CrashHost host;
-
-	private final SearchedPartition partition;
 
 	/** The mark with which this owner began its search. */
 	private final CrashMark plan;
@@ -66,8 +61,7 @@ final class WideningPhase implements CrashSearchPhase {
 	private boolean isLatestStarted;
 
 	WideningPhase(CrashHost host, SearchedPartition partition, CrashMark plan, int passed, long startNanos) {
-		this.host = host;
-		this.partition = partition;
+		super(host, partition);
 		this.plan = plan;
 		this.passed = passed;
 		this.startNanos = startNanos;
@@ -101,11 +95,11 @@ final class WideningPhase implements CrashSearchPhase {
 	 */
 	private void startOverlapping() {
 		this.overlaps = true;
-		this.partition.suspects().mark(OneAtATimePhase.WIDENED);
+		this.suspects.mark(OneAtATimePhase.WIDENED);
 	}
 
 	@Override
-	public @Nullable CrashSearchPhase advance(long nowNanos) {
+	@Nullable CrashSearchPhase advance(long nowNanos) {
 		this.host.limitSuspects(this.partition);
 		int before = this.running.size();
 		this.running.values().removeIf((delivery) -> !OneAtATimePhase.isRunning(delivery));
@@ -114,8 +108,7 @@ final class WideningPhase implements CrashSearchPhase {
 		if (this.partition.isCaughtUp()) {
 			return null;
 		}
-		Suspects suspects = this.partition.suspects();
-		this.busyNanos = (before > 0 || suspects.first((offset) -> true) != null) ? nowNanos : this.busyNanos;
+		this.busyNanos = (before > 0 || this.suspects.first((offset) -> true) != null) ? nowNanos : this.busyNanos;
 		boolean isOver = this.host.isSearchComplete(this.partition, this.passed, nowNanos - this.startNanos,
 				nowNanos - this.busyNanos);
 		if (isOver || this.running.isEmpty()) {
@@ -124,8 +117,8 @@ final class WideningPhase implements CrashSearchPhase {
 		if (isOver) {
 			return MarkedRunPhase.atRepeatStep(this.host, this.partition, nowNanos);
 		}
-		if (this.partition.isStored(suspects.mark().crash())) {
-			startFurther(suspects, nowNanos);
+		if (isMarkStored()) {
+			startFurther(nowNanos);
 		}
 		return this;
 	}
@@ -135,19 +128,19 @@ final class WideningPhase implements CrashSearchPhase {
 	 * width allows. Beside long calls, it then names a further suspect once the latest
 	 * has ended or has run for 200 ms.
 	 */
-	private void startFurther(Suspects suspects, long nowNanos) {
+	private void startFurther(long nowNanos) {
 		if (this.latest != null && !this.isLatestStarted) {
 			this.isLatestStarted = tryStart(List.of(this.latest));
 			return;
 		}
-		tryStart(suspects.oldest(this.width - this.running.size()));
+		tryStart(this.suspects.oldest(this.width - this.running.size()));
 		if (!this.overlaps && !this.running.isEmpty()
 				&& this.running.values().stream().allMatch((suspect) -> mayStartBeside(suspect, this.plan, nowNanos))) {
 			startOverlapping();
 		}
 		if (this.overlaps && (this.latest == null || !OneAtATimePhase.isRunning(this.latest)
 				|| hasRunFor(this.latest, LATEST_NANOS, nowNanos))) {
-			nameNext(suspects);
+			nameNext();
 		}
 	}
 
@@ -155,11 +148,11 @@ final class WideningPhase implements CrashSearchPhase {
 	 * Names the next suspect in the mark, and increases the width for it. The mark names
 	 * no record if the width has reached the number of slots, or no suspect waits.
 	 */
-	private void nameNext(Suspects suspects) {
-		this.latest = (this.width < this.host.slots()) ? suspects.first((offset) -> true) : null;
+	private void nameNext() {
+		this.latest = (this.width < this.host.slots()) ? this.suspects.first((offset) -> true) : null;
 		this.isLatestStarted = false;
 		this.width += (this.latest != null) ? 1 : 0;
-		suspects.mark(new CrashMark(CrashMark.Step.SINGLE, OneAtATimePhase.WIDENED.crashes(),
+		this.suspects.mark(new CrashMark(CrashMark.Step.SINGLE, OneAtATimePhase.WIDENED.crashes(),
 				(this.latest != null) ? this.latest.offset() : -1));
 	}
 
@@ -171,13 +164,13 @@ final class WideningPhase implements CrashSearchPhase {
 		boolean mayRun = !next.isEmpty() && this.host.suspectLock().tryEnter(this.partition);
 		if (mayRun) {
 			next.forEach((delivery) -> this.running.put(delivery.offset(), delivery));
-			this.partition.suspects().suspect((offset) -> !this.running.containsKey(offset));
+			this.suspects.suspect((offset) -> !this.running.containsKey(offset));
 		}
 		return mayRun;
 	}
 
 	@Override
-	public CrashMark markOnRevocation() {
+	CrashMark markOnRevocation() {
 		return this.plan;
 	}
 
@@ -186,13 +179,8 @@ final class WideningPhase implements CrashSearchPhase {
 	 * that have passed.
 	 */
 	@Override
-	public long commitIntervalNanos(long nowNanos) {
+	long commitIntervalNanos(long nowNanos) {
 		return 0;
-	}
-
-	@Override
-	public boolean needsShortPoll() {
-		return true;
 	}
 
 }
