@@ -21,9 +21,9 @@ import org.springframework.kafka.listener.ContainerProperties;
 import org.springframework.kafka.listener.RecordInterceptor;
 
 import io.queuestarter.internal.base.reflect.PrivateField;
-import io.queuestarter.internal.base.thread.QueueThreads;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.spring.listener.Handler;
+import io.queuestarter.internal.spring.listener.consumer.QueueConsumerFactory;
 import io.queuestarter.internal.spring.listener.container.QueueMessageListenerContainer;
 
 /**
@@ -43,8 +43,6 @@ final class AdoptedContainer extends QueueMessageListenerContainer {
 
 	private final Queue queue;
 
-	private final QueueThreads threads;
-
 	private final SettingChanges changes;
 
 	private final AtomicReference<@Nullable WorkerContext> workerContext = new AtomicReference<>();
@@ -58,13 +56,12 @@ final class AdoptedContainer extends QueueMessageListenerContainer {
 	/** Volatile; replaces the queue's handler. Set once before the first start. */
 	private volatile @Nullable Consumer<Handler> binder;
 
-	AdoptedContainer(Parts parts, AdoptedHandler handler, List<String> obstaclesWithoutRecoverer,
-			ApplicationContext context) {
-		super(parts);
+	AdoptedContainer(QueueConsumerFactory consumers, ContainerProperties properties, AdoptedHandler handler,
+			List<String> obstaclesWithoutRecoverer, ApplicationContext context) {
+		super(consumers, properties);
 		this.plain = handler.plain();
 		this.plainContainer = (ConcurrentMessageListenerContainer<byte[], byte[]>) this.plain.container();
-		this.queue = parts.queue();
-		this.threads = parts.threads();
+		this.queue = consumers.queue();
 		this.changes = new SettingChanges(handler, this.queue, obstaclesWithoutRecoverer, context);
 		setApplicationContext(context);
 		setBeanName(this.plainContainer.getListenerId());
@@ -134,7 +131,7 @@ final class AdoptedContainer extends QueueMessageListenerContainer {
 				(long) (from.getPollTimeout() * (double) from.getNoPollThreshold())));
 		super.setConcurrency(getConcurrency());
 		WorkerContext context = new WorkerContext(decorators,
-				this.threads.named("queue-" + this.queue.id() + "-context"), this.queue::fail);
+				this.queue.cluster().threads().named("queue-" + this.queue.id() + "-context"), this.queue::fail);
 		this.queue.followContainer(getConcurrency(), context);
 		Optional.ofNullable(this.workerContext.getAndSet(context)).ifPresent(WorkerContext::close);
 	}

@@ -244,9 +244,10 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 		boolean mayStart = new ApplicationFactory(QueueListener.CONTAINER_FACTORY, containerFactory).isAutoStartup();
 		AdoptedContainer container = containerFactory.builder()
 			.addWithHandler(plain.definition(), settings, plain.subscription(), plain.consumers(), handler,
-					(parts) -> new AdoptedContainer(parts, handler, obstaclesWithoutRecoverer, this.context));
+					(consumers, properties) -> new AdoptedContainer(consumers, properties, handler,
+							obstaclesWithoutRecoverer, this.context));
 		container.setAutoStartup(container.isAutoStartup() && mayStart);
-		container.complete(containerFactory.builder().binderOf(plain.id()));
+		container.complete(containerFactory.builder().bindingOf(plain.id())::bindOwn);
 		if (settings.inbox() != null) {
 			this.withInbox.put(Objects.requireNonNull(plain.registration().endpoint().getId()), plain);
 		}

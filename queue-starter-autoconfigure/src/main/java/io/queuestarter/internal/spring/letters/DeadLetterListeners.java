@@ -99,15 +99,17 @@ public final class DeadLetterListeners implements SmartInitializingSingleton {
 		QueueSettings settings = containerFactory.builder().settingsOf(definition);
 		refuseSharedGroup(sourceQueue.queue(), settings, firstMethod);
 		ConcurrentMessageListenerContainer<?, ?> container = containerFactory.builder()
-			.addWithHandler(definition, settings, subscription, sourceQueue.beans().consumers(), handler, (parts) -> {
-				Queue queue = parts.queue();
-				queue.topics().keepOnly(handler::wants);
-				sourceQueue.queue().settings().noteLetterListener();
-				sourceQueue.queue().copyWriter().setListenerGroup(queue.group());
-				QueueMessageListenerContainer created = new QueueMessageListenerContainer(parts);
-				configure(created, queue, sourceQueue);
-				return created;
-			});
+			.addWithHandler(definition, settings, subscription, sourceQueue.beans().consumers(), handler,
+					(consumers, properties) -> {
+						Queue queue = consumers.queue();
+						queue.topics().keepOnly(handler::wants);
+						sourceQueue.queue().settings().noteLetterListener();
+						sourceQueue.queue().copyWriter().setListenerGroup(queue.group());
+						QueueMessageListenerContainer created = new QueueMessageListenerContainer(consumers,
+								properties);
+						configure(created, queue, sourceQueue);
+						return created;
+					});
 		if (sourceQueue.hasRecoverer()) {
 			LOGGER.warn(
 					"{} does not get the records that the recoverer of listener '{}' takes. To dead-letter them instead, set kafka-queue.listeners.{}.retry.rule to queue",

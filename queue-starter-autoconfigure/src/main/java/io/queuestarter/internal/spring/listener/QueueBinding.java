@@ -26,7 +26,6 @@ import io.queuestarter.internal.engine.handler.decode.ContentDecoders;
 import io.queuestarter.internal.engine.handler.decode.DeserializerCures;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
 import io.queuestarter.internal.engine.handler.decode.StrictJsonConverter;
-import io.queuestarter.internal.engine.handler.decode.type.TypeSettings;
 import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.spring.inbox.Inbox;
@@ -48,6 +47,8 @@ public final class QueueBinding implements AutoCloseable {
 
 	private final QueueConsumerFactory consumers;
 
+	private final MessageListenerContainer container;
+
 	private final @Nullable RecordInterceptor<Object, Object> interceptor;
 
 	private final ApplicationBeans application;
@@ -65,9 +66,10 @@ public final class QueueBinding implements AutoCloseable {
 	 * Binds all lanes to the queue's own handler. Its filter also applies to lanes that
 	 * later get another handler.
 	 */
-	public QueueBinding(QueueConsumerFactory consumers, Handler handler, ApplicationBeans application,
-			@Nullable RecordInterceptor<Object, Object> interceptor) {
+	public QueueBinding(QueueConsumerFactory consumers, MessageListenerContainer container, Handler handler,
+			ApplicationBeans application, @Nullable RecordInterceptor<Object, Object> interceptor) {
 		this.consumers = consumers;
+		this.container = container;
 		this.application = application;
 		this.ownHandler = handler;
 		consumers.wrapWith(handler::wrap);
@@ -113,23 +115,22 @@ public final class QueueBinding implements AutoCloseable {
 	 * placeholder as their converter.
 	 * @param converter replaces the queue's converter, or {@code null}
 	 */
-	public BoundQueue describe(MessageListenerContainer container, @Nullable RecordMessageConverter converter,
-			Set<String> ownLanes, ApplicationBeans.Source source) {
+	public BoundQueue describe(@Nullable RecordMessageConverter converter, ApplicationBeans.Source source) {
 		ApplicationBeans beans = (queue().settings().adopted() != null)
 				? source.with(this.application.consumers(), null) : this.application;
-		return new BoundQueue(queue(), container, beans,
+		return new BoundQueue(queue(), this.container, beans,
 				(converter != null) ? StrictJsonConverter.around(converter, beans.allowsTrailingText())
 						: Objects.requireNonNullElse(this.ownHandler.converter(), beans.converter()),
-				this::typeSettings, this.consumers.decoders()::of, this.consumers.interceptors(), ownLanes,
-				this.ownHandler.hasRecoverer(), this.ownHandler.methods());
+				this.consumers::typeSettings, this.consumers.decoders()::of, this.consumers.interceptors(),
+				Set.copyOf(this.boundLanes), this.ownHandler.hasRecoverer(), this.ownHandler.methods());
 	}
 
-	public TypeSettings typeSettings() {
-		return this.consumers.typeSettings();
+	public QueueConsumerFactory consumers() {
+		return this.consumers;
 	}
 
-	public int fetchMinBytes() {
-		return this.consumers.fetchMinBytes();
+	public MessageListenerContainer container() {
+		return this.container;
 	}
 
 	public void bindLane(String lane, Handler handler) {

@@ -4,11 +4,10 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
-import java.util.function.Function;
-import java.util.stream.Collectors;
+import java.util.function.BiFunction;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.config.KafkaListenerEndpoint;
@@ -24,7 +23,6 @@ import io.queuestarter.internal.base.cluster.ConsumerOverrides;
 import io.queuestarter.internal.base.names.Spelling;
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.Queues;
-import io.queuestarter.internal.engine.handler.decode.type.TypeSettings;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
@@ -59,8 +57,6 @@ public final class QueueBuilder {
 	private final Queues queues;
 
 	private final Map<String, QueueBinding> bindings = new ConcurrentHashMap<>();
-
-	private final Map<String, MessageListenerContainer> containers = new ConcurrentHashMap<>();
 
 	private final Map<LaneHandler, Handler> laneAdapters = new HashMap<>();
 
@@ -148,26 +144,28 @@ public final class QueueBuilder {
 		return consumers;
 	}
 
-	QueueMessageListenerContainer.Parts containerParts(QueueConsumerFactory consumers, KafkaListenerEndpoint endpoint) {
-		Queue queue = consumers.queue();
+	/** The properties of a new container, which have only its topics. */
+	static ContainerProperties propertiesOf(Queue queue, KafkaListenerEndpoint endpoint) {
 		Collection<String> topics = endpoint.getTopics();
-		ContainerProperties properties = (topics != null && !topics.isEmpty())
+		return (topics != null && !topics.isEmpty())
 				? new ContainerProperties(queue.topics().subscription().toArray(new String[0]))
 				: new ContainerProperties(queue.topics().sourcesOf(Objects.requireNonNull(endpoint.getTopicPattern())));
-		return new QueueMessageListenerContainer.Parts(consumers, properties, queue, this.runtime.threads());
 	}
 
 	/**
 	 * Registers a queue with its container, and binds the lane handlers that were created
 	 * before it.
 	 */
-	void add(QueueBinding binding, MessageListenerContainer container) {
+	void add(QueueBinding binding) {
 		Queue queue = binding.queue();
 		this.bindings.put(queue.id(), binding);
-		this.containers.put(queue.id(), container);
-		queue.bind(container, binding.fetchMinBytes());
+		queue.bind(binding.container(), binding.consumers().fetchMinBytes());
 		this.queues.add(queue);
-		this.laneAdapters.forEach(this::bindLane);
+		this.laneAdapters.forEach((handler, adapter) -> {
+			if (handler.queue().equals(queue.id())) {
+				binding.bindLane(handler.lane(), adapter);
+			}
+		});
 	}
 
 	/**
@@ -178,17 +176,17 @@ public final class QueueBuilder {
 	 */
 	public <C extends QueueMessageListenerContainer> C addWithHandler(QueueDefinition definition,
 			QueueSettings queueSettings, MethodKafkaListenerEndpoint<?, ?> subscription, ConsumerFactory<?, ?> factory,
-			Handler handler, Function<QueueMessageListenerContainer.Parts, C> containers) {
+			Handler handler, BiFunction<QueueConsumerFactory, ContainerProperties, C> containers) {
 		// The handler brings its own converter. Pass a placeholder, because the built-in
 		// converter would need a unique JSON mapper.
 		ApplicationBeans beans = this.application.with(factory, new MessagingMessageConverter());
 		Queue queue = newQueue(definition, subscription, queueSettings, beans, this.queues.all());
 		try {
 			QueueConsumerFactory consumers = consumersOf(queue, definition, subscription, beans);
-			QueueMessageListenerContainer.Parts parts = containerParts(consumers, subscription);
-			parts.properties().setMessageListener(handler.adapter());
-			C container = containers.apply(parts);
-			add(new QueueBinding(consumers, handler, beans, null), container);
+			ContainerProperties properties = propertiesOf(queue, subscription);
+			properties.setMessageListener(handler.adapter());
+			C container = containers.apply(consumers, properties);
+			add(new QueueBinding(consumers, container, handler, beans, null));
 			this.definitions.add(definition);
 			return container;
 		}
@@ -198,50 +196,30 @@ public final class QueueBuilder {
 		}
 	}
 
-	/**
-	 * Returns a function that replaces the handler of a queue. Any thread may call it
-	 * while the queue is stopped.
-	 */
-	public Consumer<Handler> binderOf(String id) {
-		return Objects.requireNonNull(this.bindings.get(id))::bindOwn;
+	/** The binding of a queue that was added. Any thread may call this. */
+	public QueueBinding bindingOf(String id) {
+		return Objects.requireNonNull(this.bindings.get(id));
 	}
 
 	/**
-	 * What a dead-letter listener needs to know about a queue, or null if there is no
-	 * such queue.
+	 * What a dead-letter listener needs to know about a queue.
 	 * @param converter replaces the queue's converter, or {@code null}
 	 */
-	@Nullable BoundQueue find(String id, @Nullable RecordMessageConverter converter) {
-		QueueBinding binding = this.bindings.get(id);
-		Set<String> ownLanes = this.laneAdapters.keySet()
-			.stream()
-			.filter((handler) -> handler.queue().equals(id))
-			.map(LaneHandler::lane)
-			.collect(Collectors.toSet());
-		return (binding != null) ? binding.describe(Objects.requireNonNull(this.containers.get(id)), converter,
-				ownLanes, this.application) : null;
-	}
-
-	/** Any thread may call this while the queue runs. */
-	TypeSettings typeSettingsOf(String id) {
-		return Objects.requireNonNull(this.bindings.get(id)).typeSettings();
+	Optional<BoundQueue> find(String id, @Nullable RecordMessageConverter converter) {
+		return Optional.ofNullable(this.bindings.get(id))
+			.map((binding) -> binding.describe(converter, this.application));
 	}
 
 	/** The container of a queue, or null if it has none. Any thread may call this. */
 	public @Nullable MessageListenerContainer containerOf(Queue queue) {
-		return isBound(queue) ? this.containers.get(queue.id()) : null;
-	}
-
-	/** A queue that replaces another has the same id for a while. */
-	private boolean isBound(Queue queue) {
 		QueueBinding binding = this.bindings.get(queue.id());
-		return binding != null && binding.queue() == queue;
+		// A queue that replaces another has the same id for a while.
+		return (binding != null && binding.queue() == queue) ? binding.container() : null;
 	}
 
 	void remove(Queue queue) {
-		if (isBound(queue)) {
+		if (containerOf(queue) != null) {
 			Objects.requireNonNull(this.bindings.remove(queue.id())).close();
-			this.containers.remove(queue.id());
 			this.queues.remove(queue);
 		}
 		else if (!queue.isClosed()) {
@@ -258,17 +236,13 @@ public final class QueueBuilder {
 		}
 	}
 
-	void addLane(LaneHandler handler, Handler adapter) {
-		refuseLate(handler);
-		this.laneAdapters.put(handler, adapter);
-		bindLane(handler, adapter);
-	}
-
 	/**
-	 * Refuses a lane handler after its queue has started, because the queue's own method
-	 * may have processed records of that lane already.
+	 * Binds a lane handler if its queue exists. Otherwise that happens when the queue is
+	 * added, because the two may be created in any order. It is refused after its queue
+	 * has started, because the queue's own method may have processed records of that lane
+	 * already.
 	 */
-	private void refuseLate(LaneHandler handler) {
+	void addLane(LaneHandler handler, Handler adapter) {
 		QueueBinding binding = this.bindings.get(handler.queue());
 		if (binding != null && binding.queue().isStarted()) {
 			throw new QueueConfigurationException(
@@ -276,14 +250,7 @@ public final class QueueBuilder {
 							+ "', which already started without it and processes these records itself.",
 					"Register its bean before the application starts.");
 		}
-	}
-
-	/**
-	 * Binds a lane handler if its queue exists. Otherwise that happens when the queue is
-	 * added, because the two may be created in any order.
-	 */
-	private void bindLane(LaneHandler handler, Handler adapter) {
-		QueueBinding binding = this.bindings.get(handler.queue());
+		this.laneAdapters.put(handler, adapter);
 		if (binding != null) {
 			binding.bindLane(handler.lane(), adapter);
 		}

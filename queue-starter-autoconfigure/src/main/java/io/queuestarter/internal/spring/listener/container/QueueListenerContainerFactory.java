@@ -52,6 +52,7 @@ import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.internal.spring.listener.AnnotatedHandler;
 import io.queuestarter.internal.spring.listener.BoundQueue;
+import io.queuestarter.internal.spring.listener.Handler;
 import io.queuestarter.internal.spring.listener.QueueBinding;
 import io.queuestarter.internal.spring.listener.consumer.ApplicationBeans;
 import io.queuestarter.internal.spring.listener.consumer.QueueConsumerFactory;
@@ -100,11 +101,8 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 	 */
 	private final Set<String> ignored = new ConcurrentSkipListSet<>();
 
-	/** The queue whose container is being created; Spring Kafka creates one at a time. */
-	private @Nullable QueueConsumerFactory currentConsumers;
-
-	/** The lane handler whose container is being created. */
-	private @Nullable LaneHandler currentLane;
+	/** The container that is being configured; Spring Kafka creates one at a time. */
+	private @Nullable ConcurrentMessageListenerContainer<byte[], byte[]> current;
 
 	public QueueListenerContainerFactory(ApplicationBeans.Source application, QueueDefinitions definitions,
 			QueueSettingsSource settings, QueueRuntime runtime, Queues queues, boolean listenersStart) {
@@ -129,7 +127,7 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 	public synchronized Optional<BoundQueue> find(String id) {
 		QueueDefinition definition = this.definitions.find(id);
 		boolean hasOwnFactory = definition != null && (definition.factory() != null || definition.adopted() != null);
-		return Optional.ofNullable(this.builder.find(id, hasOwnFactory ? null : this.converter));
+		return this.builder.find(id, hasOwnFactory ? null : this.converter);
 	}
 
 	@Override
@@ -181,19 +179,25 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		}
 		boolean needsBytes = prepareConversion(methodEndpoint, definition.methods(), beans, factory,
 				consumers::typeSettings);
-		this.currentConsumers = consumers;
+		QueueMessageListenerContainer container = new QueueMessageListenerContainer(consumers,
+				QueueBuilder.propertiesOf(queue, methodEndpoint));
+		configure(container, methodEndpoint);
+		Handler handler = AnnotatedHandler.of(container, definition.methods(), needsBytes);
+		this.builder.add(new QueueBinding(consumers, container, handler, beans,
+				(factory != null) ? factory.interceptor() : null));
+		container.checkBeforeFirstStart(() -> this.firstStarts.check(queue, namesGroup));
+		return container;
+	}
+
+	/** Lets Spring Kafka give a new container its adapter and this factory's settings. */
+	private void configure(ConcurrentMessageListenerContainer<byte[], byte[]> container,
+			KafkaListenerEndpoint endpoint) {
+		this.current = container;
 		try {
-			ConcurrentMessageListenerContainer<byte[], byte[]> container = super.createListenerContainer(
-					methodEndpoint);
-			this.builder
-				.add(new QueueBinding(consumers, AnnotatedHandler.of(container, definition.methods(), needsBytes),
-						beans, (factory != null) ? factory.interceptor() : null), container);
-			((QueueMessageListenerContainer) container)
-				.checkBeforeFirstStart(() -> this.firstStarts.check(queue, namesGroup));
-			return container;
+			super.createListenerContainer(endpoint);
 		}
 		finally {
-			this.currentConsumers = null;
+			this.current = null;
 		}
 	}
 
@@ -223,16 +227,13 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		endpoint.setBatchListener(handler.takesBatch());
 		QueueDefinition queue = this.definitions.find(handler.queue());
 		boolean needsBytes = prepareConversion(endpoint, List.of(handler.method()), this.builder.beansOf(queue),
-				(queue != null) ? queue.factory() : null, () -> this.builder.typeSettingsOf(handler.queue()));
-		this.currentLane = handler;
-		try {
-			ConcurrentMessageListenerContainer<byte[], byte[]> container = super.createListenerContainer(endpoint);
-			this.builder.addLane(handler, AnnotatedHandler.of(container, List.of(handler.method()), needsBytes));
-			return container;
-		}
-		finally {
-			this.currentLane = null;
-		}
+				(queue != null) ? queue.factory() : null,
+				() -> this.builder.bindingOf(handler.queue()).consumers().typeSettings());
+		LaneHandlerContainer container = new LaneHandlerContainer(new ContainerProperties(handler.queue()),
+				() -> this.builder.check(handler));
+		configure(container, endpoint);
+		this.builder.addLane(handler, AnnotatedHandler.of(container, List.of(handler.method()), needsBytes));
+		return container;
 	}
 
 	private static void copyFilter(ApplicationFactory factory, QueueListener annotation,
@@ -306,14 +307,7 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 	@Override
 	protected ConcurrentMessageListenerContainer<byte[], byte[]> createContainerInstance(
 			KafkaListenerEndpoint endpoint) {
-		LaneHandler handler = this.currentLane;
-		if (handler != null) {
-			return new LaneHandlerContainer(new ContainerProperties(handler.queue()),
-					() -> this.builder.check(handler));
-		}
-		QueueConsumerFactory consumers = Objects.requireNonNull(this.currentConsumers,
-				"Only createListenerContainer creates queues");
-		return new QueueMessageListenerContainer(this.builder.containerParts(consumers, endpoint));
+		return Objects.requireNonNull(this.current, "Only createListenerContainer creates queues");
 	}
 
 	/** Closes the deserializers and interceptors. All containers have stopped by now. */

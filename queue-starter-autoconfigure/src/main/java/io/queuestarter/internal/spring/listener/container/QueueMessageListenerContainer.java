@@ -7,16 +7,15 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.ApplicationContext;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
-import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.listener.ConcurrentMessageListenerContainer;
 import org.springframework.kafka.listener.ContainerProperties;
 import org.springframework.kafka.listener.ContainerProperties.AckMode;
 import org.springframework.kafka.listener.ContainerProperties.AssignmentCommitOption;
 
-import io.queuestarter.internal.base.thread.QueueThreads;
 import io.queuestarter.internal.control.topics.DelayCheck;
 import io.queuestarter.internal.engine.consumer.IntakeListener;
 import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.spring.listener.consumer.QueueConsumerFactory;
 
 /**
  * Spring Kafka's container with the properties that a queue requires, regardless of any
@@ -32,8 +31,6 @@ public class QueueMessageListenerContainer extends ConcurrentMessageListenerCont
 
 	private final Queue queue;
 
-	private final QueueThreads threads;
-
 	private final AtomicInteger createdThreads = new AtomicInteger();
 
 	private final IntakeListener listener = new IntakeListener();
@@ -41,10 +38,9 @@ public class QueueMessageListenerContainer extends ConcurrentMessageListenerCont
 	/** Volatile; set before the container is registered. */
 	private volatile @Nullable Runnable firstStartCheck;
 
-	public QueueMessageListenerContainer(Parts parts) {
-		super(parts.consumers(), parts.properties());
-		this.queue = parts.queue();
-		this.threads = parts.threads();
+	public QueueMessageListenerContainer(QueueConsumerFactory consumers, ContainerProperties properties) {
+		super(consumers, properties);
+		this.queue = consumers.queue();
 	}
 
 	/**
@@ -85,7 +81,7 @@ public class QueueMessageListenerContainer extends ConcurrentMessageListenerCont
 		// Only now has Spring's KafkaAdmin applied the application's topic settings.
 		DelayCheck.check(this.queue);
 		// Creates the consumers on the calling thread.
-		this.threads.withClassLoader(() -> {
+		this.queue.cluster().threads().withClassLoader(() -> {
 			if (!isRunning()) {
 				enforceProperties();
 				this.queue.lanes().heapShare().divideAmong(getConcurrency());
@@ -146,7 +142,7 @@ public class QueueMessageListenerContainer extends ConcurrentMessageListenerCont
 	 */
 	protected final Thread newConsumerThread(Runnable consumer) {
 		int index = this.createdThreads.getAndIncrement() % getConcurrency();
-		Thread thread = this.threads.create(this.queue.id() + "-" + index + "-C-1", consumer);
+		Thread thread = this.queue.cluster().threads().create(this.queue.id() + "-" + index + "-C-1", consumer);
 		thread.setDaemon(false);
 		return thread;
 	}
@@ -183,17 +179,6 @@ public class QueueMessageListenerContainer extends ConcurrentMessageListenerCont
 		super.setCommonErrorHandler(new QueueErrorHandler(this.queue));
 		super.setRecordInterceptor(null);
 		super.setBatchInterceptor(null);
-	}
-
-	/**
-	 * What a container is made of.
-	 *
-	 * @param consumers creates its consumers
-	 * @param properties has its topics
-	 * @param threads creates its threads
-	 */
-	public record Parts(ConsumerFactory<byte[], byte[]> consumers, ContainerProperties properties, Queue queue,
-			QueueThreads threads) {
 	}
 
 }
