@@ -36,7 +36,7 @@ import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.internal.base.reflect.PrivateField;
-import io.queuestarter.internal.spring.listener.consumer.ConsumerDefaults;
+import io.queuestarter.internal.spring.listener.consumer.ConsumerSettings;
 import io.queuestarter.internal.spring.listener.definition.AdoptedListener;
 import io.queuestarter.internal.spring.listener.definition.ApplicationFactory;
 import io.queuestarter.internal.spring.listener.definition.QueueDefinition;
@@ -180,9 +180,7 @@ record PlainListener(String id, Registration registration, ConcurrentMessageList
 
 	/** The effective value of a consumer property. */
 	String property(String name) {
-		return allOverrides()
-			.getProperty(name,
-					text(consumers().getConfigurationProperties().getOrDefault(name, ConsumerDefaults.of(name))))
+		return text(new ConsumerSettings(consumers().getConfigurationProperties(), allOverrides()).getOrDefault(name))
 			.strip();
 	}
 

@@ -14,11 +14,20 @@ import org.jspecify.annotations.Nullable;
  * @param application the properties of the application's consumer factory
  * @param listener the properties of the annotation, which take precedence
  */
-record ConsumerSettings(Map<String, Object> application, Properties listener) {
+public record ConsumerSettings(Map<String, Object> application, Properties listener) {
 
-	@Nullable Object get(String name) {
+	/** Read once, because Kafka's client copies all its definitions for each request. */
+	private static final Map<String, Object> DEFAULTS = ConsumerConfig.configDef().defaultValues();
+
+	public @Nullable Object get(String name) {
 		String own = this.listener.getProperty(name);
 		return (own != null) ? own : this.application.get(name);
+	}
+
+	/** Without the setting, the default of the Kafka client on the class path counts. */
+	public @Nullable Object getOrDefault(String name) {
+		Object value = get(name);
+		return (value != null) ? value : DEFAULTS.get(name);
 	}
 
 	Map<String, Object> all() {
@@ -27,12 +36,8 @@ record ConsumerSettings(Map<String, Object> application, Properties listener) {
 		return all;
 	}
 
-	/** Without the setting, the default of the Kafka client on the class path counts. */
 	boolean usesClassicProtocol() {
-		Object protocol = get(ConsumerConfig.GROUP_PROTOCOL_CONFIG);
-		return !"consumer".equalsIgnoreCase(String
-			.valueOf((protocol != null) ? protocol : ConsumerDefaults.of(ConsumerConfig.GROUP_PROTOCOL_CONFIG))
-			.trim());
+		return !"consumer".equalsIgnoreCase(String.valueOf(getOrDefault(ConsumerConfig.GROUP_PROTOCOL_CONFIG)).trim());
 	}
 
 	/**
@@ -53,7 +58,7 @@ record ConsumerSettings(Map<String, Object> application, Properties listener) {
 	 */
 	private long millis(String name) {
 		String value = String.valueOf(get(name)).trim();
-		return Long.parseLong(value.matches("[0-9]{1,10}") ? value : String.valueOf(ConsumerDefaults.of(name)));
+		return Long.parseLong(value.matches("[0-9]{1,10}") ? value : String.valueOf(DEFAULTS.get(name)));
 	}
 
 }

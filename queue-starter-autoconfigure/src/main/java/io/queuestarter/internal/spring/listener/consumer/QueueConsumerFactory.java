@@ -311,9 +311,8 @@ public final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[
 
 	/** The {@code fetch.min.bytes} of the consumers. */
 	public int fetchMinBytes() {
-		Object configured = this.consumerSettings.get(ConsumerConfig.FETCH_MIN_BYTES_CONFIG);
-		return (Integer) ConfigDef.parseType(ConsumerConfig.FETCH_MIN_BYTES_CONFIG,
-				(configured != null) ? configured : 1, ConfigDef.Type.INT);
+		String name = ConsumerConfig.FETCH_MIN_BYTES_CONFIG;
+		return (Integer) ConfigDef.parseType(name, this.consumerSettings.getOrDefault(name), ConfigDef.Type.INT);
 	}
 
 	@Override

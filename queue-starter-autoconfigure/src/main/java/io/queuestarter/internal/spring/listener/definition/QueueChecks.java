@@ -25,6 +25,7 @@ import io.queuestarter.internal.engine.copies.TargetTopic;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings.Origin;
+import io.queuestarter.internal.spring.listener.consumer.ConsumerSettings;
 
 /**
  * Validates the group, topics and consumer properties of a queue before it starts, also
@@ -36,15 +37,11 @@ public final class QueueChecks {
 
 	private static final int MAX_CONCURRENCY = 1000;
 
-	private static final String DEFAULT_MAX_POLL_INTERVAL_MS = "300000";
-
 	private final QueueDefinition definition;
 
 	private final KafkaListenerEndpoint endpoint;
 
-	private final Map<String, Object> application;
-
-	private final @Nullable Properties listener;
+	private final ConsumerSettings consumer;
 
 	/**
 	 * The setting that names the group, for messages. It is null before
@@ -55,8 +52,8 @@ public final class QueueChecks {
 	public QueueChecks(QueueDefinition definition, KafkaListenerEndpoint endpoint, Map<String, Object> application) {
 		this.definition = definition;
 		this.endpoint = endpoint;
-		this.application = application;
-		this.listener = endpoint.getConsumerProperties();
+		this.consumer = new ConsumerSettings(application,
+				Objects.requireNonNullElseGet(endpoint.getConsumerProperties(), Properties::new));
 	}
 
 	/**
@@ -76,7 +73,7 @@ public final class QueueChecks {
 		boolean isInherited = group == null;
 		String source = (origin != null && Objects.equals(group, settings.properties().group())) ? origin.source()
 				: "'groupId' of @QueueListener on " + method();
-		group = (group != null) ? group : property(ConsumerConfig.GROUP_ID_CONFIG);
+		group = (group != null) ? group : Objects.toString(this.consumer.get(ConsumerConfig.GROUP_ID_CONFIG), "");
 		if (!StringUtils.hasText(group)) {
 			throw new QueueConfigurationException(
 					"Queue '" + id() + "' (method " + method() + ") has no consumer group.",
@@ -116,9 +113,10 @@ public final class QueueChecks {
 
 	/** Consumer properties that the annotation sets. */
 	public Map<String, String> listenerProperties() {
-		return (this.listener != null) ? this.listener.stringPropertyNames()
+		Properties listener = this.consumer.listener();
+		return listener.stringPropertyNames()
 			.stream()
-			.collect(Collectors.toMap(Function.identity(), this.listener::getProperty)) : Map.of();
+			.collect(Collectors.toMap(Function.identity(), listener::getProperty));
 	}
 
 	/**
@@ -147,7 +145,7 @@ public final class QueueChecks {
 		refuseLongDrain(settings);
 		refuseConcurrency();
 		if (settings.adopted() == null
-				&& "latest".equals(String.valueOf(property(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG)).trim())) {
+				&& "latest".equals(String.valueOf(this.consumer.get(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG)).trim())) {
 			LOGGER
 				.warn("Queue '{}' has auto.offset.reset=latest: without a committed offset it skips existing records; "
 						+ "the default is earliest", id());
@@ -269,7 +267,7 @@ public final class QueueChecks {
 	 */
 	private void refuseAutoCommit() {
 		String name = ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG;
-		if (Boolean.parseBoolean(listenerProperty(name))) {
+		if (Boolean.parseBoolean(this.consumer.listener().getProperty(name))) {
 			throw new QueueConfigurationException(
 					"'properties' of @QueueListener on " + method() + " sets " + name
 							+ " to true, which would commit unprocessed records of queue '" + id() + "'.",
@@ -279,9 +277,7 @@ public final class QueueChecks {
 
 	private void refuseLongDrain(QueueSettings settings) {
 		String name = ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG;
-		String configured = property(name);
-		Duration interval = Duration
-			.ofMillis(Long.parseLong((configured != null) ? configured.trim() : DEFAULT_MAX_POLL_INTERVAL_MS));
+		Duration interval = Duration.ofMillis(Long.parseLong(String.valueOf(this.consumer.getOrDefault(name)).trim()));
 		if (settings.properties().shutdown().drainTimeout().compareTo(interval) >= 0) {
 			throw new QueueConfigurationException(
 					"shutdown.drain-timeout of queue '" + id() + "' is "
@@ -300,16 +296,6 @@ public final class QueueChecks {
 					"It is the number of Kafka consumers, usually 1. To process more records in parallel, raise "
 							+ "'maxInFlight'.");
 		}
-	}
-
-	private @Nullable String property(String name) {
-		String own = listenerProperty(name);
-		Object inherited = this.application.get(name);
-		return (own != null || inherited == null) ? own : inherited.toString();
-	}
-
-	private @Nullable String listenerProperty(String name) {
-		return (this.listener != null) ? this.listener.getProperty(name) : null;
 	}
 
 	private String id() {
