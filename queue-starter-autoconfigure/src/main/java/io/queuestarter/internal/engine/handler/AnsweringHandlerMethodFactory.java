@@ -52,11 +52,16 @@ public final class AnsweringHandlerMethodFactory implements MessageHandlerMethod
 	}
 
 	/**
-	 * Whether a method declares a result that is complete only later.
-	 * @throws IllegalArgumentException if the queue could not await it
+	 * Whether a method declares a result that is complete only later, even one that a
+	 * queue could not await.
 	 */
-	public static boolean isAwaited(Method method) {
-		return ResultKind.of(method) != ResultKind.RETURN;
+	public static boolean returnsLaterResult(Method method) {
+		try {
+			return ResultKind.of(method) != ResultKind.RETURN;
+		}
+		catch (IllegalArgumentException ex) {
+			return true;
+		}
 	}
 
 	/**

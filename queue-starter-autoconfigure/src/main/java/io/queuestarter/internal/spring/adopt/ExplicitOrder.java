@@ -56,7 +56,7 @@ record ExplicitOrder(PlainListener plain, QueueSettings settings) {
 			if (acknowledgesByHand(method) || Registration.isAsync(method)) {
 				continue;
 			}
-			if (returnsOtherWork(method)) {
+			if (AnsweringHandlerMethodFactory.returnsLaterResult(method)) {
 				causes.add(method.getName() + " returns " + method.getGenericReturnType().getTypeName()
 						+ ", which Spring Kafka does not await. Return a CompletableFuture or Mono");
 			}
@@ -69,16 +69,6 @@ record ExplicitOrder(PlainListener plain, QueueSettings settings) {
 			.map((cause) -> "Its ordering is '" + origin().value() + "' (" + origin().source() + "), but " + cause
 					+ ", or remove that ordering.")
 			.toList();
-	}
-
-	private static boolean returnsOtherWork(Method method) {
-		try {
-			return AnsweringHandlerMethodFactory.isAwaited(method);
-		}
-		catch (IllegalArgumentException ex) {
-			// It is work that no queue could await either.
-			return true;
-		}
 	}
 
 }

@@ -6,8 +6,6 @@ import java.lang.reflect.Method;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.asm.Type;
@@ -26,28 +24,17 @@ import io.queuestarter.internal.spring.listener.definition.QueueDefinition;
  */
 public final class MethodReferences {
 
-	private static final Logger LOGGER = LoggerFactory.getLogger(MethodReferences.class);
-
 	private MethodReferences() {
 	}
 
 	public static void requireSynchronous(String queue, Serializable handler) {
 		Method method = methodOf(handler);
-		if (method != null && (returnsLaterResult(method) || MethodChecks.isAsync(method))) {
+		if (method != null
+				&& (AnsweringHandlerMethodFactory.returnsLaterResult(method) || MethodChecks.isAsync(method))) {
 			throw new QueueConfigurationException(
 					"The handler of queue '" + queue + "', " + QueueDefinition.nameOf(method)
 							+ ", is asynchronous, so its records would be committed before they have run.",
 					"Remove @Async, or wait for the result in a lambda, as with join(). The queue already runs records in parallel.");
-		}
-	}
-
-	private static boolean returnsLaterResult(Method method) {
-		try {
-			return AnsweringHandlerMethodFactory.isAwaited(method);
-		}
-		catch (IllegalArgumentException ex) {
-			LOGGER.debug("Not even an annotated method may have the result of {}", method, ex);
-			return true;
 		}
 	}
 
