@@ -75,14 +75,7 @@ final class Batch {
 	/** The index of the record with the same partition and offset, or -1. */
 	int indexOf(ConsumerRecord<?, ?> wanted) {
 		List<Attempt> attempts = this.call.attempts();
-		for (int index = 0; index < attempts.size(); index++) {
-			ConsumerRecord<?, ?> record = Objects.requireNonNull(this.records.get(attempts.get(index)));
-			if (record.offset() == wanted.offset() && record.partition() == wanted.partition()
-					&& record.topic().equals(wanted.topic())) {
-				return index;
-			}
-		}
-		return -1;
+		return attemptsOf(wanted).stream().mapToInt(attempts::indexOf).filter((index) -> index >= 0).min().orElse(-1);
 	}
 
 	/**

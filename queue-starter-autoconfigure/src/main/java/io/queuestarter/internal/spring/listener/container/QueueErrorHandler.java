@@ -19,17 +19,11 @@ import io.queuestarter.internal.engine.queue.Queue;
  * accepted, the queue stops and its partitions move to other members. Nothing is
  * committed.
  */
-final class QueueErrorHandler implements CommonErrorHandler {
+record QueueErrorHandler(Queue queue) implements CommonErrorHandler {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(QueueErrorHandler.class);
 
 	private static final Duration PAUSE = Duration.ofSeconds(1);
-
-	private final Queue queue;
-
-	QueueErrorHandler(Queue queue) {
-		this.queue = queue;
-	}
 
 	@Override
 	public boolean isAckAfterHandle() {

@@ -34,8 +34,6 @@ public sealed interface PayloadTypes permits MethodPayloadTypes, ClassPayloadTyp
 	 * Returns the converted message in a form that a method takes, or fails with a {@code
 	 * ConversionException}.
 	 */
-	default Message<?> fitToHandler(Message<?> message, ConsumerRecord<?, ?> record) {
-		return message;
-	}
+	Message<?> fitToHandler(Message<?> message, ConsumerRecord<?, ?> record);
 
 }
