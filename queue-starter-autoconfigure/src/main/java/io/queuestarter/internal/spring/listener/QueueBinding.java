@@ -77,7 +77,10 @@ public final class QueueBinding implements AutoCloseable {
 		bindOwn(handler);
 	}
 
-	/** Binds all lanes that have no handler of their own. */
+	/**
+	 * Binds all lanes that have no handler of their own. Any thread may call it while the
+	 * queue is stopped.
+	 */
 	public void bindOwn(Handler handler) {
 		queue().engines()
 			.stream()
