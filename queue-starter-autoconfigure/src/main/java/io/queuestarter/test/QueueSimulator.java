@@ -20,7 +20,6 @@ import org.apache.kafka.clients.producer.MockProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.Cluster;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.BeanPostProcessor;
@@ -90,7 +89,7 @@ public final class QueueSimulator implements AutoCloseable {
 	private final MockProducer<byte[], byte[]> deadLetters = new MockProducer<>(Cluster.empty(), true, null,
 			new ByteArraySerializer(), new ByteArraySerializer());
 
-	private final TestBed testBed = new SimulatedBed();
+	private final TestBed testBed;
 
 	private final Map<String, SimulatedConsumer> consumers = new HashMap<>();
 
@@ -98,6 +97,8 @@ public final class QueueSimulator implements AutoCloseable {
 	private final Map<TopicPartition, Long> usedOffsets = new LinkedHashMap<>();
 
 	private final ConfigurableApplicationContext context;
+
+	private final Queues queues;
 
 	private final RecordSerializers serializers;
 
@@ -125,11 +126,14 @@ public final class QueueSimulator implements AutoCloseable {
 			.initializers((created) -> register((GenericApplicationContext) created, beans))
 			.run();
 		this.serializers = QueueTester.serializersOf(this.context);
-		this.context.getBean(Queues.class).onRemoval(this::forget);
+		this.queues = this.context.getBean(Queues.class);
+		this.queues.onRemoval(this::forget);
+		this.testBed = new TestBed(this.journal, this.queues, "a simulated day",
+				() -> this.deadLetters.history().stream().map(ProducerRecord::headers).toList(), this::advanceUntil);
 		KafkaQueueProperties properties = this.context.getBean(KafkaQueueProperties.class);
 		QueueProperties defaults = properties.defaults();
 		this.outbox.connect(new Outbox(this.rows, this.serializers,
-				new LaneHeaders(this.context.getBean(Queues.class), (defaults != null) ? defaults.lanes() : null),
+				new LaneHeaders(this.queues, (defaults != null) ? defaults.lanes() : null),
 				properties.propagation().enabled(), (record) -> {
 				}, this.context.getEnvironment()
 					.getProperty("spring.kafka.producer.properties.max.request.size", Long.class, 1024L * 1024)));
@@ -200,8 +204,7 @@ public final class QueueSimulator implements AutoCloseable {
 	 * @return the record
 	 */
 	public TestRecord send(ProducerRecord<byte[], byte[]> record) {
-		Queue queue = this.context.getBean(Queues.class)
-			.all()
+		Queue queue = this.queues.all()
 			.stream()
 			.filter((candidate) -> candidate.topics().subscription().get(0).equals(record.topic()))
 			.findFirst()
@@ -240,10 +243,7 @@ public final class QueueSimulator implements AutoCloseable {
 	}
 
 	private SimulatedConsumer start(String id) {
-		Queue queue = this.context.getBean(Queues.class)
-			.find(id)
-			.orElseThrow(() -> new IllegalArgumentException("There is no queue '" + id + "'; the ids are "
-					+ this.context.getBean(Queues.class).all().stream().map(Queue::id).toList()));
+		Queue queue = this.testBed.queue(id);
 		queue.pausesAndLimits().applyDirectives(Directives.NONE);
 		queue.starting();
 		return new SimulatedConsumer(queue, this.clock, this.usedOffsets);
@@ -330,8 +330,7 @@ public final class QueueSimulator implements AutoCloseable {
 
 	/** A queue with a delay notices only in a poll that a record is due. */
 	private Optional<Instant> endOfNextDelay() {
-		return this.context.getBean(Queues.class)
-			.all()
+		return this.queues.all()
 			.stream()
 			.flatMap((queue) -> queue.partitions().stream())
 			.flatMap((partition) -> Stream.ofNullable(partition.delayedUntil()))
@@ -354,7 +353,7 @@ public final class QueueSimulator implements AutoCloseable {
 	}
 
 	private void forward(ProducerRecord<byte[], byte[]> record, Predicate<Queue> readers) {
-		for (Queue queue : this.context.getBean(Queues.class).all()) {
+		for (Queue queue : this.queues.all()) {
 			if (readers.test(queue) && queue.topics().subscription().contains(record.topic())) {
 				this.consumers.computeIfAbsent(queue.id(), this::start).send(record);
 			}
@@ -364,35 +363,6 @@ public final class QueueSimulator implements AutoCloseable {
 	@Override
 	public void close() {
 		this.context.close();
-	}
-
-	private final class SimulatedBed implements TestBed {
-
-		@Override
-		public AttemptJournal journal() {
-			return QueueSimulator.this.journal;
-		}
-
-		@Override
-		public Queues queues() {
-			return QueueSimulator.this.context.getBean(Queues.class);
-		}
-
-		@Override
-		public String limit() {
-			return "a simulated day";
-		}
-
-		@Override
-		public List<Headers> deadLetters() {
-			return QueueSimulator.this.deadLetters.history().stream().map(ProducerRecord::headers).toList();
-		}
-
-		@Override
-		public void await(BooleanSupplier condition) {
-			advanceUntil(condition);
-		}
-
 	}
 
 	/**

@@ -28,6 +28,7 @@ import org.springframework.util.ClassUtils;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.autoconfigure.KafkaQueueProperties;
+import io.queuestarter.internal.base.clock.Deadline;
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.cluster.Compression;
 import io.queuestarter.internal.base.cluster.CopyProducers;
@@ -35,7 +36,6 @@ import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
 import io.queuestarter.internal.engine.handler.decode.type.TypeMapping;
-import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.spring.outbox.OutboxWatch;
 import io.queuestarter.internal.spring.send.PayloadSerializer;
@@ -61,7 +61,10 @@ public final class QueueTester implements AutoCloseable {
 
 	private final CopyProducers producers;
 
+	/** Not thread-safe, so waits use it under the lock of {@link #testBed}. */
 	private final Consumer<byte[], byte[]> consumer;
+
+	private final List<Headers> letters = new ArrayList<>();
 
 	QueueTester(Queues queues, QueueRuntime runtime, RecordSerializers serializers, AttemptJournal journal,
 			@Nullable OutboxWatch outbox) {
@@ -74,7 +77,8 @@ public final class QueueTester implements AutoCloseable {
 		// This consumer waits for new dead letters.
 		this.consumer = cluster
 			.newConsumer(Map.of(ConsumerConfig.FETCH_MIN_BYTES_CONFIG, 1, ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 20));
-		this.testBed = new BrokerBed(journal);
+		this.testBed = new TestBed(journal, queues, MAX_WAIT.toSeconds() + " seconds", this::deadLetters,
+				QueueTester::await);
 	}
 
 	/**
@@ -119,12 +123,7 @@ public final class QueueTester implements AutoCloseable {
 	}
 
 	private String topicOf(String queue) {
-		return this.queues.find(queue)
-			.orElseThrow(() -> new IllegalArgumentException("There is no queue '" + queue + "'; the ids are "
-					+ this.queues.all().stream().map(Queue::id).toList()))
-			.topics()
-			.subscription()
-			.get(0);
+		return this.testBed.queue(queue).topics().subscription().get(0);
 	}
 
 	/**
@@ -161,7 +160,7 @@ public final class QueueTester implements AutoCloseable {
 		RemainingWork work = new RemainingWork(this.queues, () -> (this.outbox != null) ? this.outbox.countDue() : 0,
 				this.consumer);
 		List<String> left = new ArrayList<>();
-		this.testBed.await(() -> {
+		await(() -> {
 			left.clear();
 			synchronized (this.testBed) {
 				return !left.addAll(work.find());
@@ -191,73 +190,41 @@ public final class QueueTester implements AutoCloseable {
 		this.consumer.close();
 	}
 
-	private final class BrokerBed implements TestBed {
-
-		private final AttemptJournal journal;
-
-		private final List<Headers> letters = new ArrayList<>();
-
-		BrokerBed(AttemptJournal journal) {
-			this.journal = journal;
-		}
-
-		@Override
-		public AttemptJournal journal() {
-			return this.journal;
-		}
-
-		@Override
-		public Queues queues() {
-			return QueueTester.this.queues;
-		}
-
-		@Override
-		public String limit() {
-			return MAX_WAIT.toSeconds() + " seconds";
-		}
-
-		/**
-		 * Polls the dead-letter topics once, and returns all letters that were read so
-		 * far.
-		 */
-		@Override
-		public synchronized List<Headers> deadLetters() {
-			Consumer<byte[], byte[]> reader = QueueTester.this.consumer;
-			Map<String, List<PartitionInfo>> topics = reader.listTopics();
-			List<TopicPartition> partitions = QueueTester.this.queues.all()
+	/**
+	 * Polls the dead-letter topics once, and returns all letters that were read so far.
+	 */
+	private List<Headers> deadLetters() {
+		synchronized (this.testBed) {
+			Map<String, List<PartitionInfo>> topics = this.consumer.listTopics();
+			List<TopicPartition> partitions = this.queues.all()
 				.stream()
 				.flatMap((queue) -> queue.topics().deadLetters().stream())
 				.distinct()
 				.flatMap((topic) -> topics.getOrDefault(topic, List.of()).stream())
 				.map((partition) -> new TopicPartition(partition.topic(), partition.partition()))
 				.toList();
-			List<TopicPartition> added = partitions.stream()
-				.filter((partition) -> !reader.assignment().contains(partition))
-				.toList();
-			if (!added.isEmpty()) {
-				reader.assign(partitions);
-				reader.seekToBeginning(partitions);
+			if (!this.consumer.assignment().containsAll(partitions)) {
+				this.consumer.assign(partitions);
+				this.consumer.seekToBeginning(partitions);
 				this.letters.clear();
 			}
 			if (!partitions.isEmpty()) {
-				reader.poll(Duration.ofMillis(50)).forEach((record) -> this.letters.add(record.headers()));
+				this.consumer.poll(Duration.ofMillis(50)).forEach((record) -> this.letters.add(record.headers()));
 			}
 			return this.letters;
 		}
+	}
 
-		@Override
-		public void await(BooleanSupplier condition) {
-			long end = TimeSource.SYSTEM.nanoTime() + MAX_WAIT.toNanos();
-			try {
-				while (!condition.getAsBoolean() && TimeSource.SYSTEM.nanoTime() - end < 0) {
-					TimeUnit.MILLISECONDS.sleep(10);
-				}
-			}
-			catch (InterruptedException ex) {
-				Thread.currentThread().interrupt();
+	private static void await(BooleanSupplier condition) {
+		Deadline deadline = new Deadline(MAX_WAIT, TimeSource.SYSTEM::nanoTime);
+		try {
+			while (!condition.getAsBoolean() && !deadline.isOver()) {
+				TimeUnit.MILLISECONDS.sleep(10);
 			}
 		}
-
+		catch (InterruptedException ex) {
+			Thread.currentThread().interrupt();
+		}
 	}
 
 	@TestConfiguration(proxyBeanMethods = false)

@@ -75,7 +75,7 @@ public final class TestRecord {
 	}
 
 	private void await(String what, BooleanSupplier condition) {
-		this.testBed.await(() -> condition.getAsBoolean() || hasEnded());
+		this.testBed.waiter().accept(() -> condition.getAsBoolean() || hasEnded());
 		if (condition.getAsBoolean()) {
 			return;
 		}
@@ -101,6 +101,7 @@ public final class TestRecord {
 	private boolean isDeadLettered() {
 		if (this.letter == null && !outcomes().contains(AttemptOutcome.ACKED)) {
 			this.letter = this.testBed.deadLetters()
+				.get()
 				.stream()
 				.filter((headers) -> this.partition.topic().equals(text(headers, KafkaHeaders.DLT_ORIGINAL_TOPIC))
 						&& number(headers, KafkaHeaders.DLT_ORIGINAL_PARTITION) == this.partition.partition()
