@@ -123,6 +123,10 @@ public final class ManualTimer extends AbstractExecutorService implements Schedu
 		return this.shutdown;
 	}
 
+	/**
+	 * A cancelled task stays in the queue until it is due, because removing it needs a
+	 * linear search.
+	 */
 	private final class Task extends FutureTask<Void> implements ScheduledFuture<Void> {
 
 		/** Tasks that are due at the same time run in the order of their creation. */
@@ -147,13 +151,6 @@ public final class ManualTimer extends AbstractExecutorService implements Schedu
 				this.dueNanos = ManualTimer.this.clock.nanoTime() + this.periodNanos;
 				add(this);
 			}
-		}
-
-		@Override
-		public boolean cancel(boolean mayInterruptIfRunning) {
-			// The task stays in the queue until it is due, because removing it needs a
-			// linear search.
-			return super.cancel(mayInterruptIfRunning);
 		}
 
 		@Override

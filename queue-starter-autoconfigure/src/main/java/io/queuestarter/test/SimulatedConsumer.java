@@ -1,16 +1,15 @@
 package io.queuestarter.test;
 
 import java.time.Duration;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 
 import org.apache.kafka.clients.consumer.Consumer;
-import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.MockConsumer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.springframework.kafka.listener.ConsumerAwareRebalanceListener;
 
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.consumer.ConsumerProxyHandler;
@@ -53,19 +52,8 @@ final class SimulatedConsumer {
 		this.consumer = new ConsumerProxyHandler(
 				() -> queue.consumers().add(member, readers, new NoWait(), OffsetReset.BY_CLIENT))
 			.proxy();
-		this.consumer.subscribe(queue.topics().subscription(), new ConsumerRebalanceListener() {
-
-			@Override
-			public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
-				// The simulator never revokes a partition.
-			}
-
-			@Override
-			public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
-				// The queue's consumer wraps this listener, and handles the assignment
-				// itself.
-			}
-
+		// The queue's consumer wraps this listener, and handles the assignment itself.
+		this.consumer.subscribe(queue.topics().subscription(), new ConsumerAwareRebalanceListener() {
 		});
 		assign(queue, member);
 	}

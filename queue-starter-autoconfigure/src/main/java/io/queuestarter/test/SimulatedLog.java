@@ -21,6 +21,8 @@ import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.apache.kafka.common.record.TimestampType;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.base.context.Clones;
+
 /**
  * The records of one simulated queue, with one partition for each topic. It keeps them
  * all, because a queue reads a record again if it had no room for it, as in the backlog
@@ -96,9 +98,7 @@ final class SimulatedLog {
 
 		/** Each fetch has its own headers, because a handler may change them. */
 		private void fetch(ConsumerRecord<byte[], byte[]> stored) {
-			addRecord(new ConsumerRecord<>(stored.topic(), stored.partition(), stored.offset(), stored.timestamp(),
-					stored.timestampType(), stored.serializedKeySize(), stored.serializedValueSize(), stored.key(),
-					stored.value(), new RecordHeaders(stored.headers().toArray()), Optional.empty()));
+			addRecord(Clones.with(stored, stored.key(), stored.value(), new RecordHeaders(stored.headers().toArray())));
 		}
 
 		@Override
