@@ -42,7 +42,8 @@ import io.queuestarter.internal.spring.listener.definition.QueueDefinitions;
  * methods for one queue, the <em>source queue</em>, run in a second queue with the id
  * {@code <id>-letters}, which consumes the source queue's dead-letter topics.
  */
-public final class DeadLetterListeners implements SmartInitializingSingleton {
+public record DeadLetterListeners(ConfigurableApplicationContext context, QueueDefinitions definitions,
+		Expressions expressions) implements SmartInitializingSingleton {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(DeadLetterListeners.class);
 
@@ -56,19 +57,6 @@ public final class DeadLetterListeners implements SmartInitializingSingleton {
 			BYTES, ConsumerConfig.VALUE_DESERIALIZER_CLASS_CONFIG, BYTES, ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG, "",
 			ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest", ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG,
 			"false");
-
-	private final ConfigurableApplicationContext context;
-
-	private final QueueDefinitions definitions;
-
-	private final Expressions expressions;
-
-	public DeadLetterListeners(ConfigurableApplicationContext context, QueueDefinitions definitions,
-			Expressions expressions) {
-		this.context = context;
-		this.definitions = definitions;
-		this.expressions = expressions;
-	}
 
 	@Override
 	public void afterSingletonsInstantiated() {

@@ -26,8 +26,13 @@ import io.queuestarter.internal.spring.send.RecordSerializers;
  * size and passes it to the store. This happens on the caller's thread, because only that
  * thread knows the lane, zone and trace. Each record gets a random id, by which an inbox
  * recognizes it if it is sent twice. <em>Thread-safe.</em>
+ *
+ * @param propagates whether the records of a handler inherit its lane and zone
+ * @param tracing adds the headers of the current trace
+ * @param maxRecordBytes size of the largest record that the producer accepts
  */
-public final class Outbox implements QueueOutbox {
+public record Outbox(OutboxStore store, RecordSerializers serializers, LaneHeaders lanes, boolean propagates,
+		Consumer<ProducerRecord<?, ?>> tracing, long maxRecordBytes) implements QueueOutbox {
 
 	private static final Pattern TOPIC = Pattern.compile("(?!\\.{1,2}$)[a-zA-Z0-9._-]{1,249}");
 
@@ -37,34 +42,6 @@ public final class Outbox implements QueueOutbox {
 	/** At most this many bytes are added by Kafka to a header. */
 	private static final int HEADER_OVERHEAD = 10;
 
-	private final OutboxStore store;
-
-	private final RecordSerializers serializers;
-
-	private final LaneHeaders lanes;
-
-	private final boolean propagates;
-
-	private final Consumer<ProducerRecord<?, ?>> tracing;
-
-	private final long maxRecordBytes;
-
-	/**
-	 * Creates an outbox.
-	 * @param propagates whether the records of a handler inherit its lane and zone
-	 * @param tracing adds the headers of the current trace
-	 * @param maxRecordBytes size of the largest record that the producer accepts
-	 */
-	public Outbox(OutboxStore store, RecordSerializers serializers, LaneHeaders lanes, boolean propagates,
-			Consumer<ProducerRecord<?, ?>> tracing, long maxRecordBytes) {
-		this.store = store;
-		this.serializers = serializers;
-		this.lanes = lanes;
-		this.propagates = propagates;
-		this.tracing = tracing;
-		this.maxRecordBytes = maxRecordBytes;
-	}
-
 	@Override
 	public QueueOutbox.Draft to(String topic) {
 		if (!TOPIC.matcher(Objects.requireNonNull(topic, "'topic' must not be null")).matches()) {
@@ -72,10 +49,6 @@ public final class Outbox implements QueueOutbox {
 					+ "' is no topic name; use up to 249 letters, digits, '.', '_' and '-'");
 		}
 		return new OutboxDraft(this, topic, null, null, null, List.of());
-	}
-
-	LaneHeaders lanes() {
-		return this.lanes;
 	}
 
 	void send(OutboxDraft draft, @Nullable Object payload) {

@@ -27,7 +27,7 @@ import io.queuestarter.internal.spring.push.Answer.Verdict;
  * kafka.consumerproxy.<group>/<topic>}. That is the protocol of uForwarder, Uber's Kafka
  * consumer proxy. Only the status and metadata count; the response message is ignored.
  */
-final class GrpcEndpoint implements Endpoint {
+record GrpcEndpoint(Connections<ManagedChannel> connections) implements Endpoint {
 
 	/**
 	 * A failure this close to the deadline counts as a timeout, because a server may
@@ -48,12 +48,6 @@ final class GrpcEndpoint implements Endpoint {
 		}
 
 	};
-
-	private final Connections<ManagedChannel> connections;
-
-	private GrpcEndpoint(Connections<ManagedChannel> connections) {
-		this.connections = connections;
-	}
 
 	/** Keeps gRPC's classes out of the caller, which must load without them. */
 	static Endpoint of(PushUrl url, Supplier<@Nullable SslBundle> certificates, Duration timeout) {

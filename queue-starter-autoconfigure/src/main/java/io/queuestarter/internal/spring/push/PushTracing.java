@@ -14,16 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Observes each request that pushes a record to an HTTP or gRPC service, and adds the
  * tracing headers, so that the service joins the record's trace.
  */
-public final class PushTracing implements RequestAddition {
-
-	private final String queue;
-
-	private final ObservationRegistry registry;
-
-	public PushTracing(String queue, ObservationRegistry registry) {
-		this.queue = queue;
-		this.registry = registry;
-	}
+public record PushTracing(String queue, ObservationRegistry registry) implements RequestAddition {
 
 	@Override
 	public CompletableFuture<Consumer<@Nullable Throwable>> begin(Map<String, String> headers) {

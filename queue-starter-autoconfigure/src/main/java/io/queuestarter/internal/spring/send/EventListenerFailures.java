@@ -16,14 +16,10 @@ import io.queuestarter.internal.engine.handler.Failures;
  * its thread. After a commit, Spring only logs it. So if the listener has joined a failed
  * send, nobody would deal with that failure. <em>Thread-safe.</em>
  */
-public final class EventListenerFailures
-		implements SmartInitializingSingleton, TransactionalApplicationListener.SynchronizationCallback {
-
-	private final ApplicationContext context;
-
-	public EventListenerFailures(ApplicationContext context) {
-		this.context = context;
-	}
+public record EventListenerFailures(ApplicationContext context)
+		implements
+			SmartInitializingSingleton,
+			TransactionalApplicationListener.SynchronizationCallback {
 
 	/** Spring's own processor has turned the annotated methods into listeners by now. */
 	@Override
