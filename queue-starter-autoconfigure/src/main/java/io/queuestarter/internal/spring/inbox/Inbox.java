@@ -3,6 +3,7 @@ package io.queuestarter.internal.spring.inbox;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -20,8 +21,6 @@ import io.queuestarter.QueueInbox;
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.base.thread.RecurringTask;
-import io.queuestarter.internal.engine.delivery.attempt.Attempt;
-import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
 
 /**
  * Calls a handler in a database transaction that also stores the ids of its records, and
@@ -68,7 +67,7 @@ public final class Inbox implements AutoCloseable {
 	 * @param handler returns whether it has succeeded
 	 */
 	public void run(List<InboxRecord> records, InboxHandler known, BooleanSupplier handler) {
-		InboxCall call = new InboxCall(this.store, this.manager, this.running, this::warn, known, records);
+		InboxCall call = new InboxCall(this, this.store, this.manager, this.running, known, records);
 		if (this.store instanceof JdbcInbox table) {
 			table.checkIfUnchecked(this.manager);
 		}
@@ -85,24 +84,23 @@ public final class Inbox implements AutoCloseable {
 			if (this.store instanceof JdbcInbox table) {
 				table.checkIfUnchecked(this.manager);
 			}
-			new TransactionTemplate(this.manager).executeWithoutResult((transaction) -> {
-				transaction.setRollbackOnly();
-				stored.removeAll(
-						(this.store instanceof JdbcInbox table) ? table.addToOwnTable(ids) : this.store.add(ids));
-			});
+			stored.removeAll(lookUp(
+					() -> (this.store instanceof JdbcInbox table) ? table.addToOwnTable(ids) : this.store.add(ids)));
 		}
 		return stored;
 	}
 
-	private void warn(String text, Object... arguments) {
-		this.warnings.computeIfAbsent(text, (first) -> new LogLimit(this.time::nanoTime)).warn(LOGGER, text, arguments);
+	/** Runs a query in a transaction that is rolled back. */
+	<T> T lookUp(Supplier<T> query) {
+		return Objects.requireNonNull(new TransactionTemplate(this.manager).execute((transaction) -> {
+			transaction.setRollbackOnly();
+			return query.get();
+		}));
 	}
 
-	void warnIfIdIsMissing(Attempt attempt, IdentityRule rule) {
-		if (rule.isMissingIn(attempt)) {
-			warn("{} has no '{}' for the inbox of group '{}'; it runs again if it is sent again", attempt, rule.part(),
-					rule.group());
-		}
+	/** Logs a warning, but not one for each record. */
+	void warn(String text, Object... arguments) {
+		this.warnings.computeIfAbsent(text, (first) -> new LogLimit(this.time::nanoTime)).warn(LOGGER, text, arguments);
 	}
 
 	/**

@@ -9,7 +9,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 import org.jspecify.annotations.Nullable;
@@ -58,13 +57,13 @@ final class InboxCall {
 	/** The standard SQL state, and that of MySQL's driver, which refuses by itself. */
 	private static final Set<String> READ_ONLY_STATES = Set.of("25006", "S1009");
 
+	private final Inbox inbox;
+
 	private final QueueInbox store;
 
 	private final PlatformTransactionManager manager;
 
 	private final RunningIds running;
-
-	private final Warnings warnings;
 
 	private final InboxHandler known;
 
@@ -87,12 +86,12 @@ final class InboxCall {
 
 	private boolean areUnfinishedIdsStored;
 
-	InboxCall(QueueInbox store, PlatformTransactionManager manager, RunningIds running, Warnings warnings,
-			InboxHandler known, List<InboxRecord> records) {
+	InboxCall(Inbox inbox, QueueInbox store, PlatformTransactionManager manager, RunningIds running, InboxHandler known,
+			List<InboxRecord> records) {
+		this.inbox = inbox;
 		this.store = store;
 		this.manager = manager;
 		this.running = running;
-		this.warnings = warnings;
 		this.known = known;
 		this.records = new ArrayList<>(records);
 	}
@@ -219,7 +218,7 @@ final class InboxCall {
 				throw ex;
 			}
 			this.known.storeIdsFirst();
-			this.warnings
+			this.inbox
 				.warn("The handler of {} left its connection in a state in which the inbox cannot write ({}). The call is rolled back and repeated. "
 						+ "From now on, this handler's ids are stored before its calls, which takes a second transaction. "
 						+ "To avoid that, undo the change before the handler returns", this.records.get(0).toString(),
@@ -256,7 +255,7 @@ final class InboxCall {
 		else if (!this.suspects.isEmpty()) {
 			Set<String> ids = idsOf(this.suspects);
 			ids.addAll(unfinishedIdsOf(this.suspects));
-			Set<String> found = lookUp(() -> table.find(ids));
+			Set<String> found = this.inbox.lookUp(() -> table.find(ids));
 			if (this.suspects.size() > 1) {
 				this.suspects.removeIf((record) -> Collections.disjoint(found, record.ids()));
 			}
@@ -275,7 +274,7 @@ final class InboxCall {
 	 */
 	private boolean isUnfinishedInOwnStore(InboxRecord record) {
 		Set<String> id = Set.of(record.unfinishedId());
-		boolean isUnfinished = lookUp(() -> this.store.add(id).isEmpty());
+		boolean isUnfinished = this.inbox.lookUp(() -> this.store.add(id).isEmpty());
 		if (!isUnfinished && (this.known.isInDoubt(record) || this.running.stuckCallFor(List.of(record)).isPresent())) {
 			inTransaction(() -> this.store.add(id));
 			isUnfinished = true;
@@ -291,7 +290,7 @@ final class InboxCall {
 	private void noteSurvivingIds() {
 		this.records.forEach((record) -> this.known.setInDoubt(record, true));
 		afterwards("check whether the failed handler has committed a part of its work", () -> {
-			Set<String> absent = lookUp(() -> this.store.add(idsOf(this.records)));
+			Set<String> absent = this.inbox.lookUp(() -> this.store.add(idsOf(this.records)));
 			List<InboxRecord> stored = new ArrayList<>();
 			for (InboxRecord record : this.records) {
 				if (absent.contains(record.ids().get(0))) {
@@ -306,14 +305,6 @@ final class InboxCall {
 				inTransaction(() -> this.store.add(unfinishedIdsOf(stored)));
 			}
 		});
-	}
-
-	/** Runs a query in a transaction that is rolled back. */
-	private <T> T lookUp(Supplier<T> query) {
-		return Objects.requireNonNull(new TransactionTemplate(this.manager).execute((transaction) -> {
-			transaction.setRollbackOnly();
-			return query.get();
-		}));
 	}
 
 	private void leaveOut(InboxRecord record, boolean isUnfinished) {
@@ -335,7 +326,7 @@ final class InboxCall {
 	}
 
 	private void reject(InboxRecord record, @Nullable Throwable cause) {
-		this.warnings.warn(
+		this.inbox.warn(
 				"The database work of {} is committed, but its Kafka sends or other work after that commit may be missing ({}); the record is rejected",
 				record.toString(), (cause != null) ? Errors.describe(cause) : "an earlier attempt did not finish");
 		record.reject(new QueuePartialCommitException(cause));
@@ -350,7 +341,7 @@ final class InboxCall {
 	}
 
 	private void warnOfEarlyCommit(String result) {
-		this.warnings.warn("The handler of {} committed the inbox's transaction itself, and then failed; {}. "
+		this.inbox.warn("The handler of {} committed the inbox's transaction itself, and then failed; {}. "
 				+ "Leave the commit to Spring: call no commit(), run no DDL such as TRUNCATE, and give jOOQ Spring's TransactionProvider",
 				this.records.get(0).toString(), result);
 	}
@@ -369,7 +360,7 @@ final class InboxCall {
 			TransactionGuard.runUnguarded(transactions);
 		}
 		catch (RuntimeException ex) {
-			this.warnings.warn("For {}, the inbox could not {}: {}", this.records.get(0).toString(), purpose,
+			this.inbox.warn("For {}, the inbox could not {}: {}", this.records.get(0).toString(), purpose,
 					Errors.describe(ex));
 		}
 		finally {
@@ -387,13 +378,6 @@ final class InboxCall {
 
 	private static Set<String> unfinishedIdsOf(List<InboxRecord> records) {
 		return records.stream().map(InboxRecord::unfinishedId).collect(Collectors.toCollection(TreeSet::new));
-	}
-
-	/** Logs warnings, but not one for each record. */
-	interface Warnings {
-
-		void warn(String text, Object... arguments);
-
 	}
 
 }

@@ -19,6 +19,7 @@ import io.queuestarter.QueuePartialCommitException;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
+import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
 
 /**
  * Connects the handler of one lane to the inbox. <em>Thread-safe.</em>
@@ -70,11 +71,15 @@ public record LaneInbox(Inbox inbox, InboxIds ids, InboxHandler known, BiConsume
 	 * first takes part, and the others are postponed to a later call.
 	 */
 	private void run(HandlerCall call, Runnable handler) {
+		IdentityRule rule = this.ids.identityRule();
 		List<InboxRecord> records = new ArrayList<>();
 		Set<String> ownIds = new HashSet<>();
 		List<Attempt> repeated = new ArrayList<>();
 		for (Attempt attempt : call.attempts()) {
-			this.inbox.warnIfIdIsMissing(attempt, this.ids.identityRule());
+			if (rule.isMissingIn(attempt)) {
+				this.inbox.warn("{} has no '{}' for the inbox of group '{}'; it runs again if it is sent again",
+						attempt, rule.part(), rule.group());
+			}
 			InboxRecord record = recordOf(attempt, call);
 			if (ownIds.add(record.ids().get(0))) {
 				records.add(record);
