@@ -3,6 +3,7 @@ package io.queuestarter.internal.spring.outbox;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
+import java.sql.SQLFeatureNotSupportedException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -19,8 +20,6 @@ import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
-
-import io.queuestarter.internal.spring.jdbc.NetworkTimeout;
 
 /**
  * A connection of the application's pool, borrowed for the outbox's own transactions,
@@ -116,8 +115,7 @@ final class OutboxSession implements AutoCloseable {
 	}
 
 	private void configure() throws SQLException {
-		Duration usualTimeout = NetworkTimeout.set(this.connection, this.timeout);
-		this.resets.push(() -> NetworkTimeout.set(this.connection, usualTimeout));
+		limitNetworkWait();
 		this.dialect = Dialect.of(this.connection.getMetaData());
 		if (this.connection.getAutoCommit()) {
 			this.connection.setAutoCommit(false);
@@ -140,6 +138,21 @@ final class OutboxSession implements AutoCloseable {
 			long seconds = OutboxLease.DURATION.toSeconds();
 			this.jdbc.update(MYSQL_TIMEOUTS, seconds, seconds, seconds);
 			this.resets.push(() -> this.jdbc.update(MYSQL_TIMEOUTS, usual));
+		}
+	}
+
+	/**
+	 * Limits the wait for the database's answer, if the driver supports it. A query
+	 * timeout cannot do that, because it asks the database to end the statement.
+	 */
+	private void limitNetworkWait() throws SQLException {
+		try {
+			int usualMillis = this.connection.getNetworkTimeout();
+			this.connection.setNetworkTimeout(Runnable::run, (int) this.timeout.toMillis());
+			this.resets.push(() -> this.connection.setNetworkTimeout(Runnable::run, usualMillis));
+		}
+		catch (SQLFeatureNotSupportedException ex) {
+			LOGGER.debug("The connection has no network timeout", ex);
 		}
 	}
 
