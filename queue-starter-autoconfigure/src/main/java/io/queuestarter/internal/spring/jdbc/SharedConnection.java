@@ -25,7 +25,6 @@ import org.springframework.transaction.jta.JtaTransactionManager;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
-import org.springframework.transaction.support.TransactionTemplate;
 
 import io.queuestarter.QueueConfigurationException;
 
@@ -99,12 +98,7 @@ public final class SharedConnection {
 			return enlists(manager);
 		}
 		// A lazy bean may be created within a transaction, which must not be rolled back.
-		TransactionTemplate template = new TransactionTemplate(manager);
-		template.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
-		return Boolean.TRUE.equals(template.execute((transaction) -> {
-			transaction.setRollbackOnly();
-			return join(manager);
-		}));
+		return TableCheck.inNewTransaction(manager, false, () -> join(manager));
 	}
 
 	/**

@@ -115,7 +115,7 @@ public record TableCheck(DataSource database, String table, String values) {
 	 */
 	private boolean isStored(PlatformTransactionManager manager, boolean commits) {
 		String id = UUID.randomUUID().toString();
-		run(manager, insert(), id, commits);
+		run(manager, "INSERT INTO " + this.table + " " + this.values, id, commits);
 		if (!run(manager, select(), id, true)) {
 			return false;
 		}
@@ -126,10 +126,6 @@ public record TableCheck(DataSource database, String table, String values) {
 					"Remove any policy, rule or trigger that keeps rows of this table.");
 		}
 		return true;
-	}
-
-	private String insert() {
-		return "INSERT INTO " + this.table + " " + this.values;
 	}
 
 	private String select() {
@@ -149,8 +145,7 @@ public record TableCheck(DataSource database, String table, String values) {
 			})));
 	}
 
-	private static boolean inNewTransaction(PlatformTransactionManager manager, boolean commits,
-			BooleanSupplier statements) {
+	static boolean inNewTransaction(PlatformTransactionManager manager, boolean commits, BooleanSupplier statements) {
 		TransactionTemplate template = new TransactionTemplate(manager);
 		template.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
 		return Boolean.TRUE.equals(template.execute((transaction) -> {
