@@ -1,7 +1,6 @@
 package io.queuestarter.internal.spring.send;
 
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -35,9 +34,6 @@ public final class Sender implements QueueTemplate, AutoCloseable {
 	/** Volatile; null before the first record. */
 	private volatile @Nullable TemplateProducers producers;
 
-	/** Volatile; null before the first record. */
-	private volatile @Nullable RecordSerializers serializers;
-
 	/**
 	 * Creates a sender.
 	 * @param application returns the application's producer factory
@@ -51,7 +47,6 @@ public final class Sender implements QueueTemplate, AutoCloseable {
 		this.lanes = lanes;
 		this.kafka = SingletonSupplier.of(() -> {
 			RecordSerializers created = serializers.apply(application.get());
-			this.serializers = created;
 			TemplateProducers own = new TemplateProducers(application.get(), created, preparation, threads);
 			this.producers = own;
 			return own;
@@ -79,7 +74,6 @@ public final class Sender implements QueueTemplate, AutoCloseable {
 		TemplateProducers own = this.producers;
 		if (own != null) {
 			own.close();
-			Objects.requireNonNull(this.serializers).close();
 		}
 	}
 

@@ -33,6 +33,8 @@ final class TemplateProducers implements AutoCloseable {
 
 	private static final String NETWORK_THREAD = "kafka-producer-network-thread";
 
+	private final RecordSerializers serializers;
+
 	private final ProducerLogin login;
 
 	private final Consumer<KafkaTemplate<?, ?>> preparation;
@@ -48,6 +50,7 @@ final class TemplateProducers implements AutoCloseable {
 			Consumer<KafkaTemplate<?, ?>> preparation, QueueThreads threads) {
 		ProducerFactory<String, Object> copy = ProducerCopies.of(application, "-queues", serializers);
 		this.login = new ProducerLogin(application, copy, TimeSource.SYSTEM);
+		this.serializers = serializers;
 		this.preparation = preparation;
 		this.threads = threads;
 		this.current = new Generation(templateOf(copy), CompletableFuture.completedFuture(true));
@@ -104,6 +107,7 @@ final class TemplateProducers implements AutoCloseable {
 	@Override
 	public void close() {
 		this.open.forEach(ProducerFactory::reset);
+		this.serializers.close();
 	}
 
 	/** The producer for one set of credentials. */
