@@ -52,7 +52,12 @@ final class LetterConsumer implements InvocationHandler {
 
 	private boolean hasTopic;
 
-	private LetterConsumer(Consumer<byte[], byte[]> kafka, Queue sourceQueue, @Nullable FirstOffsets firstOffsets,
+	/**
+	 * Wraps a consumer.
+	 * @param sourceQueue the queue that writes the dead letters
+	 * @param firstOffsets {@code null} to read the old letters too
+	 */
+	LetterConsumer(Consumer<byte[], byte[]> kafka, Queue sourceQueue, @Nullable FirstOffsets firstOffsets,
 			FormerLetterTopics formerTopics) {
 		this.formerTopics = formerTopics;
 		this.kafka = kafka;
@@ -61,16 +66,10 @@ final class LetterConsumer implements InvocationHandler {
 		this.askedNanos = sourceQueue.time().nanoTime();
 	}
 
-	/**
-	 * Wraps a consumer.
-	 * @param sourceQueue the queue that writes the dead letters
-	 * @param firstOffsets {@code null} to read the old letters too
-	 */
 	@SuppressWarnings("unchecked")
-	static Consumer<byte[], byte[]> of(Consumer<byte[], byte[]> kafka, Queue sourceQueue,
-			@Nullable FirstOffsets firstOffsets, FormerLetterTopics formerTopics) {
+	Consumer<byte[], byte[]> proxy() {
 		return (Consumer<byte[], byte[]>) Proxy.newProxyInstance(Consumer.class.getClassLoader(),
-				new Class<?>[] { Consumer.class }, new LetterConsumer(kafka, sourceQueue, firstOffsets, formerTopics));
+				new Class<?>[] { Consumer.class }, this);
 	}
 
 	@Override

@@ -167,9 +167,10 @@ final class LetterHandler implements Handler {
 	@Override
 	public Consumer<byte[], byte[]> wrap(Consumer<byte[], byte[]> consumer) {
 		this.merges = new MergedLetters(this.sourceQueue);
-		return LetterConsumer.of(consumer, this.sourceQueue,
+		return new LetterConsumer(consumer, this.sourceQueue,
 				this.methods.get(0).includesOld() ? null : new FirstOffsets(this.sourceQueue, this.created),
-				new FormerLetterTopics(this.sourceQueue, this::isOwn));
+				new FormerLetterTopics(this.sourceQueue, this::isOwn))
+			.proxy();
 	}
 
 	/**

@@ -122,15 +122,11 @@ record DueRows(OutboxTable table, OutboxSession session, long now, Set<String> f
 	private List<Entry> withHealthyTopics(Condition condition, String lock) {
 		List<Entry> first = queryFirst(condition, lock);
 		List<Entry> failing = first.stream().filter((entry) -> this.failingTopics.contains(entry.topic())).toList();
-		return (failing.isEmpty()
-				|| !isFull(first))
-						? first
-						: Stream
-							.concat(failing.stream(),
-									queryFirst(condition.and("topic" + notIn(this.failingTopics.size()),
-											this.failingTopics), lock)
-										.stream())
-							.toList();
+		if (failing.isEmpty() || !isFull(first)) {
+			return first;
+		}
+		Condition isHealthy = condition.and("topic" + notIn(this.failingTopics.size()), this.failingTopics);
+		return Stream.concat(failing.stream(), queryFirst(isHealthy, lock).stream()).toList();
 	}
 
 	private List<Entry> queryFirst(Condition condition, String lock) {

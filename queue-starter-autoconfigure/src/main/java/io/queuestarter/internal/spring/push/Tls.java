@@ -3,8 +3,6 @@ package io.queuestarter.internal.spring.push;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
-import java.util.Objects;
-import java.util.stream.Stream;
 
 import javax.net.ssl.SSLContext;
 
@@ -31,15 +29,10 @@ final class Tls {
 	static SSLContext contextOf(SslBundle bundle) {
 		String alias = bundle.getKey().getAlias();
 		KeyStore all = bundle.getStores().getKeyStore();
-		if (alias == null || all == null) {
-			return bundle.createSslContext();
-		}
+		String keyPassword = bundle.getKey().getPassword();
+		String password = (keyPassword != null) ? keyPassword : bundle.getStores().getKeyStorePassword();
 		try {
-			String password = Stream.of(bundle.getKey().getPassword(), bundle.getStores().getKeyStorePassword())
-				.filter(Objects::nonNull)
-				.findFirst()
-				.orElse(null);
-			if (all.size() < 2 || password == null) {
+			if (alias == null || all == null || all.size() < 2 || password == null) {
 				return bundle.createSslContext();
 			}
 			KeyStore singleKeyStore = KeyStore.getInstance("PKCS12");
