@@ -15,7 +15,6 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.cluster.TopicAdmin;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
-import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.RetryCutOff;
 import io.queuestarter.internal.engine.queue.Queue;
 
@@ -140,7 +139,7 @@ public final class RetryAll {
 		RetryCutOff cutOff = this.queue.lanes().admission().retryCutOff(records.partition());
 		AtomicInteger count = new AtomicInteger();
 		records.forEach((delivery) -> {
-			boolean isCovered = delivery.range().role().addedHeaders() == TopicRole.AddedHeaders.NONE
+			boolean isCovered = !delivery.range().role().holdsCopies()
 					|| cutOff.covers(delivery.offset(), delivery.timestamp());
 			if (isCovered && (includesAttempted || !delivery.isBegun())
 					&& this.queue.lanes().interventionsFor(delivery).endRetryDelay(delivery)) {

@@ -23,7 +23,6 @@ import io.queuestarter.internal.engine.delivery.headers.PassedMark;
 import io.queuestarter.internal.engine.delivery.headers.Provenance;
 import io.queuestarter.internal.engine.delivery.headers.RetryState;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
-import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 
 /**
  * A copy that is waiting for its write to another topic, or for the broker's
@@ -192,8 +191,7 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 
 	private ProducerRecord<byte[], byte[]> copy(ConsumerRecord<byte[], byte[]> record, Form form, CopySettings settings,
 			IntSupplier partitions, Instant timestamp, TimeSource time) {
-		CopyDetails details = new CopyDetails(record,
-				this.delivery.range().role().addedHeaders() != TopicRole.AddedHeaders.NONE, this.failure,
+		CopyDetails details = new CopyDetails(record, this.delivery.range().role().holdsCopies(), this.failure,
 				this.delivery.history().mergesOf(record), this.delivery.range().ranges().topicId());
 		if (this.destination.kind() == Destination.Kind.FORWARD) {
 			return new Provenance(Origin.of(record, details.isFromOwnTopic()), details.merges()).copy(record,
@@ -225,8 +223,7 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 			return DeadLetterHeaders.of(details, allowed, settings.queueId(), settings.group());
 		}
 		// A copy already has its origin, and perhaps an earlier failure.
-		return (this.delivery.range().role().addedHeaders() == TopicRole.AddedHeaders.CURRENT)
-				? new RecordHeaders(details.record().headers().toArray())
+		return this.delivery.range().role().holdsWaiting() ? new RecordHeaders(details.record().headers().toArray())
 				: DeadLetterHeaders.withoutFailure(details, settings.group());
 	}
 

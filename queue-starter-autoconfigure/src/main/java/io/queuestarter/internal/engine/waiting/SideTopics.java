@@ -169,13 +169,9 @@ public final class SideTopics {
 	}
 
 	private void readSideOf(TopicRole role) {
-		if (isScheduleTopic(role) && areConfigured()) {
+		if (role.isSchedule() && areConfigured()) {
 			this.withRecords.add(nameFor(role.source()));
 		}
-	}
-
-	private static boolean isScheduleTopic(TopicRole role) {
-		return role.kind() == TopicRole.Kind.SCHEDULED;
 	}
 
 	/**
@@ -183,7 +179,7 @@ public final class SideTopics {
 	 * of the source.
 	 */
 	public boolean isScheduleTopic(String topic) {
-		return isScheduleTopic(role(topic));
+		return role(topic).isSchedule();
 	}
 
 	/**
@@ -246,7 +242,7 @@ public final class SideTopics {
 			int sources = partitionsOf.applyAsInt(source);
 			int partitions = (sources > 0) ? partitionsOf.applyAsInt(topic) : 0;
 			for (int number = 0; number < partitions; number++) {
-				int owner = (isScheduleTopic(role) ? number / Schedule.PARTITIONS : number) % sources;
+				int owner = (role.isSchedule() ? number / Schedule.PARTITIONS : number) % sources;
 				found.put(new TopicPartition(topic, number), new TopicPartition(source, owner));
 			}
 		}

@@ -31,7 +31,7 @@ public record PassedMark(String group, TopicRole role) {
 		if (record.headers().lastHeader(HEADER) != null) {
 			return textOf(record).equals(StoredHeaders.text(record.headers(), HEADER));
 		}
-		return this.role.addedHeaders() != TopicRole.AddedHeaders.NONE && hasReachedHandler(record);
+		return this.role.holdsCopies() && hasReachedHandler(record);
 	}
 
 	/**

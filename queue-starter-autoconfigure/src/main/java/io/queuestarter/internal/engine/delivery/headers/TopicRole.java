@@ -65,11 +65,19 @@ public record TopicRole(String source, Kind kind, Duration delay, int rank) {
 				? new TopicRole(this.source, this.kind, Schedule.waitTimeOf(partition), this.rank) : this;
 	}
 
-	private boolean holdsCopies() {
+	/**
+	 * Whether the queue has written the records, so that their headers name their origin.
+	 * Otherwise headers with the queue's names come from the producer.
+	 */
+	public boolean holdsCopies() {
 		return this.kind != Kind.SOURCE;
 	}
 
-	private boolean holdsWaiting() {
+	/**
+	 * Whether the failure and retry state in a copy's headers still apply. Those of a
+	 * dead letter do not apply in a merge.
+	 */
+	public boolean holdsWaiting() {
 		return this.kind == Kind.SIDE || this.kind == Kind.SCHEDULED;
 	}
 
@@ -120,18 +128,6 @@ public record TopicRole(String source, Kind kind, Duration delay, int rank) {
 		return holdsWaiting() ? RetryState.of(record) : null;
 	}
 
-	/**
-	 * Which headers the queue has added to the records, so that a further copy can reuse
-	 * them.
-	 */
-	public AddedHeaders addedHeaders() {
-		return switch (this.kind) {
-			case SOURCE -> AddedHeaders.NONE;
-			case SIDE, SCHEDULED -> AddedHeaders.CURRENT;
-			case DEAD_LETTER -> AddedHeaders.ORIGIN;
-		};
-	}
-
 	/** The memory budget against which the polled records count. */
 	public Buffer buffer() {
 		return switch (this.kind) {
@@ -164,31 +160,6 @@ public record TopicRole(String source, Kind kind, Duration delay, int rank) {
 	 */
 	public boolean isSchedule() {
 		return this.kind == Kind.SCHEDULED;
-	}
-
-	/**
-	 * Headers that the queue has added to a record.
-	 */
-	public enum AddedHeaders {
-
-		/**
-		 * The queue has added none. Headers with the queue's names come from the
-		 * producer.
-		 */
-		NONE,
-
-		/**
-		 * The record's origin, and the failure that dead-lettered it, which no longer
-		 * applies in a merge.
-		 */
-		ORIGIN,
-
-		/**
-		 * The record's origin and, if it waits for a retry, its last failure and retry
-		 * state.
-		 */
-		CURRENT
-
 	}
 
 	/**
