@@ -174,7 +174,7 @@ public final class RetentionWatch {
 		// A record is visited twice while its key is being deferred.
 		found.replaceAll((key, records) -> records.stream()
 			.distinct()
-			.sorted(Comparator.comparingLong(DeliveryOrder::sourceOffsetOf))
+			.sorted(Comparator.comparingLong(Delivery::sourceOffset))
 			.toList());
 		return found;
 	}

@@ -28,8 +28,7 @@ record FailOverRule(Zone zone, TimeSource time) implements Rule {
 			return null;
 		}
 		long now = this.time.now().toEpochMilli();
-		long sent = delivery.range().role().original(record).timestamp();
-		long due = Math.min(sent, now) + this.zone.failOverAfter().toMillis();
+		long due = Math.min(delivery.sourceTimestamp(), now) + this.zone.failOverAfter().toMillis();
 		boolean mustWait = due > now && due >= Schedule.dueMillis(record, this.time);
 		return mustWait ? AdmissionDecision.waitUntil(WaitReason.ZONE, due) : null;
 	}

@@ -9,7 +9,6 @@ import java.util.Objects;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 
@@ -55,7 +54,7 @@ final class AwaitedBacklog {
 			return false;
 		}
 		if (park(delivery)) {
-			this.held.addLast(new Held(delivery, Math.max(this.last, DeliveryOrder.sourceOffsetOf(delivery))));
+			this.held.addLast(new Held(delivery, Math.max(this.last, delivery.sourceOffset())));
 		}
 		return true;
 	}

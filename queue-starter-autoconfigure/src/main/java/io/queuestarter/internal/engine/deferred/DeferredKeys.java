@@ -201,7 +201,7 @@ public final class DeferredKeys implements BacklogStrategy {
 			long digest = DeliveryOrder.digestOf(delivery);
 			for (DeferredBacklog backlog : this.all) {
 				if (backlog.digest() == digest
-						&& !(delivery.goesBeforeWaiting() && DeliveryOrder.sourceOffsetOf(delivery) < backlog.from())) {
+						&& !(delivery.goesBeforeWaiting() && delivery.sourceOffset() < backlog.from())) {
 					return backlog.awaited().holdOr(delivery, enter);
 				}
 			}

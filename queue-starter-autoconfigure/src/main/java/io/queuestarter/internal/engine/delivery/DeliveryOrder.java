@@ -7,7 +7,6 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.Ordering;
-import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.dispatch.TaskOrder;
 
 /**
@@ -64,13 +63,7 @@ public final class DeliveryOrder implements TaskOrder<Delivery> {
 
 	@Override
 	public long positionOf(Delivery delivery) {
-		return sourceOffsetOf(delivery);
-	}
-
-	/** The offset in the source partition. */
-	public static long sourceOffsetOf(Delivery delivery) {
-		Origin original = delivery.copiedFrom();
-		return (original != null) ? original.offset() : delivery.offset();
+		return delivery.sourceOffset();
 	}
 
 	/**

@@ -212,6 +212,16 @@ public abstract class PolledRecord {
 		return this.timestamp;
 	}
 
+	/** Offset of the record, or of its original, in the source partition. */
+	public long sourceOffset() {
+		return (this.copiedFrom != null) ? this.copiedFrom.offset() : this.offset;
+	}
+
+	/** Timestamp of the record, or of its original, in the source partition. */
+	public long sourceTimestamp() {
+		return (this.copiedFrom != null) ? this.copiedFrom.timestamp() : this.timestamp;
+	}
+
 	/** Bytes of memory that the content takes. */
 	public int size() {
 		return this.size;

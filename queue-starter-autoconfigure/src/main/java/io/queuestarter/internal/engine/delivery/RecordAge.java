@@ -5,7 +5,6 @@ import java.time.Duration;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 
 import io.queuestarter.internal.base.clock.TimeSource;
-import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
 
 /**
@@ -23,13 +22,12 @@ public record RecordAge(Duration delay, boolean followsSchedules, TimeSource tim
 
 	/** The age in milliseconds, which is 0 until the record is due; or {@link #NONE}. */
 	public long millisOf(Delivery delivery, ConsumerRecord<byte[], byte[]> record) {
-		Origin original = delivery.copiedFrom();
-		long timestamp = (original != null) ? original.timestamp() : delivery.timestamp();
+		long timestamp = delivery.sourceTimestamp();
 		if (timestamp <= 0 || delivery.history().merges() > 0) {
 			return NONE;
 		}
-		long scheduled = !this.followsSchedules ? 0 : (original != null) ? Schedule.originalDueMillis(record, this.time)
-				: Schedule.dueMillis(record, this.time);
+		long scheduled = !this.followsSchedules ? 0 : (delivery.copiedFrom() != null)
+				? Schedule.originalDueMillis(record, this.time) : Schedule.dueMillis(record, this.time);
 		long age = this.time.brokerNow().toEpochMilli() - timestamp;
 		return Math.max(0, age - Math.max(this.delay.toMillis(), scheduled - timestamp));
 	}

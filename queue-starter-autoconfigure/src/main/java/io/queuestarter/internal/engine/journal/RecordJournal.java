@@ -92,11 +92,11 @@ public final class RecordJournal {
 		Origin copied = delivery.copiedFrom();
 		TopicPartition source = (copied != null) ? new TopicPartition(copied.topic(), copied.partition())
 				: delivery.source();
-		long offset = (copied != null) ? copied.offset() : delivery.offset();
+		long offset = delivery.sourceOffset();
 		String topicId = (copied != null) ? copied.topicId() : delivery.range().ranges().topicId();
 		add(new JournalBlock.Key(source, topicId, startOf(offset), System.identityHashCode(delivery.range().ranges()),
 				delivery.context().lane(), kind, cause, action, delivery.history().merges() > 0), offset,
-				(copied != null) ? copied.timestamp() : delivery.timestamp());
+				delivery.sourceTimestamp());
 	}
 
 	private static long startOf(long offset) {

@@ -21,7 +21,6 @@ import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
-import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.delivery.headers.RetryState;
 import io.queuestarter.internal.engine.dispatch.Obstacle;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
@@ -275,8 +274,7 @@ public final class RecordInterventions {
 	public void giveUpOnPausedTenants(Duration after) {
 		long sentBefore = this.time.brokerNow().minus(after).toEpochMilli();
 		for (Delivery delivery : this.parkedRecords.inOutage().ofTenantsPausedFor(after, this.time.nanoTime())) {
-			Origin original = delivery.copiedFrom();
-			boolean isOld = ((original != null) ? original.timestamp() : delivery.timestamp()) <= sentBefore
+			boolean isOld = delivery.sourceTimestamp() <= sentBefore
 					|| this.time.nanoTime() - delivery.admittedNanos() >= after.toNanos();
 			if (isOld && !delivery.hasRestoreAction() && !this.parkedRecords.isPaused(delivery.source())) {
 				giveUp(delivery);

@@ -364,8 +364,7 @@ final class ServiceHealth {
 	}
 
 	private static Object idOf(Attempt attempt) {
-		Delivery delivery = attempt.delivery();
-		return List.of(delivery.source(), delivery.range().role().original(attempt.record()).offset());
+		return List.of(attempt.delivery().source(), attempt.delivery().sourceOffset());
 	}
 
 	private @Nullable Object orderKey(Attempt attempt) {

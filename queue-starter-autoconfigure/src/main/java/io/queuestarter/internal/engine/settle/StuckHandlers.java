@@ -28,7 +28,6 @@ import org.slf4j.LoggerFactory;
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.RecordHolder;
 import io.queuestarter.internal.engine.delivery.StartRequest;
@@ -192,9 +191,9 @@ public final class StuckHandlers implements RecordHolder {
 		return this.cancelled.stream()
 			.filter(Cancelled::holdsKey)
 			.map((handler) -> handler.attempt.delivery())
-			.filter((delivery) -> delivery.isEnded() && ((delivery.range().partition().equals(partition)
-					&& delivery.offset() == offset)
-					|| (delivery.source().equals(partition) && DeliveryOrder.sourceOffsetOf(delivery) == offset)))
+			.filter((delivery) -> delivery.isEnded()
+					&& ((delivery.range().partition().equals(partition) && delivery.offset() == offset)
+							|| (delivery.source().equals(partition) && delivery.sourceOffset() == offset)))
 			.findAny();
 	}
 

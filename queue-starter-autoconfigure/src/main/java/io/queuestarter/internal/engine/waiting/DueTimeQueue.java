@@ -12,7 +12,6 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.TimeSource;
@@ -84,15 +83,14 @@ final class DueTimeQueue implements RecordHolder {
 	}
 
 	synchronized void add(Delivery delivery, WaitReason reason, long dueMillis) {
-		ConsumerRecord<?, ?> record = delivery.record();
 		long now = this.clock.get().toEpochMilli();
 		long left = dueMillis - now;
-		if (record == null || !delivery.park(DeliveryState.QUEUED, reason,
+		if (delivery.record() == null || !delivery.park(DeliveryState.QUEUED, reason,
 				this.time.nanoTime() + TimeUnit.MILLISECONDS.toNanos(left))) {
 			return;
 		}
-		long offset = delivery.range().role().original(record).offset();
-		Entry entry = new Entry(dueMillis, offset, this.sequence++, delivery, reason == WaitReason.SCHEDULE);
+		Entry entry = new Entry(dueMillis, delivery.sourceOffset(), this.sequence++, delivery,
+				reason == WaitReason.SCHEDULE);
 		if (left <= 0) {
 			this.gatherSince = (this.gatherSince > 0) ? this.gatherSince : now;
 			this.gatherUntil = Math.min(now + GATHER_MILLIS, this.gatherSince + MAX_GATHER_MILLIS);

@@ -186,7 +186,7 @@ public final class KeyWatch {
 			}
 			boolean isOriginal = one.copiedFrom() == null;
 			return (isOriginal != (other.copiedFrom() == null)) ? isOriginal
-					: DeliveryOrder.sourceOffsetOf(one) < DeliveryOrder.sourceOffsetOf(other);
+					: one.sourceOffset() < other.sourceOffset();
 		}
 
 		long size() {

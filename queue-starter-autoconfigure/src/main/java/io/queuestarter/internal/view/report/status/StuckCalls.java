@@ -6,7 +6,6 @@ import java.util.Comparator;
 import java.util.List;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.queue.Queue;
 
@@ -44,7 +43,7 @@ public record StuckCalls(int count, List<Call> oldest) {
 
 		static Call of(Attempt attempt, long nowNanos) {
 			Delivery delivery = attempt.delivery();
-			return new Call(delivery.source() + "@" + DeliveryOrder.sourceOffsetOf(delivery),
+			return new Call(delivery.source() + "@" + delivery.sourceOffset(),
 					Duration.ofNanos(nowNanos - attempt.openedNanos()).truncatedTo(ChronoUnit.MILLIS),
 					attempt.stack()
 						.stream()
