@@ -8,15 +8,8 @@ public interface RecordHolder {
 
 	/**
 	 * Returns whether a queued record may start. Otherwise the holder has parked or ended
-	 * it. A holder that gets its records in another way admits all.
+	 * it.
 	 */
-	default boolean admitOrPark(StartRequest request) {
-		return true;
-	}
-
-	/** Number of its records that count as waiting for a retry or the end of a pause. */
-	default int waitingForRetry() {
-		return 0;
-	}
+	boolean admitOrPark(StartRequest request);
 
 }

@@ -17,7 +17,6 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
-import io.queuestarter.internal.engine.delivery.RecordHolder;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 
 /**
@@ -31,7 +30,7 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
  *
  * Records are woken under this object's lock, which is taken before the dispatcher's.
  */
-final class DueTimeQueue implements RecordHolder {
+final class DueTimeQueue {
 
 	private static final Comparator<Entry> ORDER = Comparator.comparingLong(Entry::dueMillis)
 		.thenComparingLong(Entry::sourceOffset)
@@ -182,8 +181,7 @@ final class DueTimeQueue implements RecordHolder {
 	 * Number of records that wait for a retry delay or for their zone, and not for a
 	 * scheduled time.
 	 */
-	@Override
-	public synchronized int waitingForRetry() {
+	synchronized int waiting() {
 		return this.unscheduled;
 	}
 

@@ -213,8 +213,7 @@ public final class OutageRecords implements RecordHolder {
 				&& this.held.values().stream().mapToLong(TrialOrder::untriedSoFar).sum() >= LARGE_BACKLOG;
 	}
 
-	@Override
-	public int waitingForRetry() {
+	int waiting() {
 		return this.held.values().stream().mapToInt(TrialOrder::size).sum();
 	}
 

@@ -1,7 +1,6 @@
 package io.queuestarter.internal.engine.waiting;
 
 import java.time.Duration;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
 
@@ -46,8 +45,6 @@ public final class ParkedRecords {
 
 	private final PausedRecords paused = new PausedRecords();
 
-	private final List<RecordHolder> holders;
-
 	public ParkedRecords(ScheduledExecutorService timer, Dispatcher<Delivery> dispatcher, TimeSource time) {
 		this.retryDelays = new RetryDelays(timer, this::dispatch);
 		this.retryQueue = dispatcher.openForRetries();
@@ -57,8 +54,6 @@ public final class ParkedRecords {
 		this.inOutage = new OutageRecords(dispatcher::limit, this::dispatch);
 		this.retrySlots = new RetrySlots(dispatcher::limit, this::dispatch);
 		this.scopeLimits = new ScopeLimits(dispatcher, this.retrySlots, this::dispatch);
-		this.holders = List.of(this.retryDelays, this.dueTimes, this.retryTimes, this.retrySlots, this.scopeLimits,
-				this.inOutage, this.paused);
 	}
 
 	/** The limits of the tenants and circuit keys that are refused. */
@@ -156,7 +151,9 @@ public final class ParkedRecords {
 
 	/** Number of parked records, without those that wait for their scheduled time. */
 	public int waiting() {
-		return this.holders.stream().mapToInt(RecordHolder::waitingForRetry).sum();
+		return this.retryDelays.waiting() + this.dueTimes.waiting() + this.retryTimes.waiting()
+				+ this.retrySlots.waiting() + this.scopeLimits.waiting() + this.inOutage.waiting()
+				+ this.paused.waiting();
 	}
 
 }

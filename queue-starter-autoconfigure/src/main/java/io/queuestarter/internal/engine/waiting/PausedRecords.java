@@ -59,8 +59,7 @@ final class PausedRecords implements RecordHolder {
 		});
 	}
 
-	@Override
-	public int waitingForRetry() {
+	int waiting() {
 		return this.parked.values().stream().mapToInt(Deque::size).sum();
 	}
 

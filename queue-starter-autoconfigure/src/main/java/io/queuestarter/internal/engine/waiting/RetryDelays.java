@@ -13,10 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
-import io.queuestarter.internal.engine.delivery.RecordHolder;
 
 /** Holds the records of a lane during their retry delays. <em>Thread-safe.</em> */
-final class RetryDelays implements RecordHolder {
+final class RetryDelays {
 
 	private final ScheduledExecutorService timer;
 
@@ -46,8 +45,7 @@ final class RetryDelays implements RecordHolder {
 		}
 	}
 
-	@Override
-	public int waitingForRetry() {
+	int waiting() {
 		return this.waiting.get();
 	}
 

@@ -71,8 +71,7 @@ final class RetrySlots implements RecordHolder {
 		(hasEnded ? this.group.removeWaiting() : this.group.admitNext(maxSlots())).forEach(this.dispatch);
 	}
 
-	@Override
-	public int waitingForRetry() {
+	int waiting() {
 		return this.group.waiting();
 	}
 

@@ -266,8 +266,7 @@ public final class ScopeLimits implements RecordHolder {
 		}
 	}
 
-	@Override
-	public int waitingForRetry() {
+	int waiting() {
 		return this.oldestFirst.stream().mapToInt((limit) -> limit.group.waiting()).sum();
 	}
 
