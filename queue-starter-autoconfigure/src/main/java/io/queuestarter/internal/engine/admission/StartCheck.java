@@ -37,6 +37,8 @@ public final class StartCheck implements StartCondition {
 
 	private final ParkedRecords parkedRecords;
 
+	private final RecordHolder stuckHandlers;
+
 	private final Consumer<Delivery> dispatch;
 
 	private final @Nullable MaxAgeRule maxAge;
@@ -45,11 +47,9 @@ public final class StartCheck implements StartCondition {
 
 	private final @Nullable LetterTurns letterTurns;
 
-	/** Set before the lane starts. */
-	private @Nullable RecordHolder stuckHandlers;
-
 	/**
 	 * Creates the check of a lane.
+	 * @param stuckHandlers parks a record while a stuck handler holds its key
 	 * @param order tells which records have the same key, or {@code null} in an unordered
 	 * queue
 	 * @param freezeDetector delays starts after the JVM was frozen
@@ -60,8 +60,8 @@ public final class StartCheck implements StartCondition {
 	 * queue
 	 */
 	public StartCheck(Dispatcher<Delivery> dispatcher, Circuits circuits, ParkedRecords parkedRecords,
-			@Nullable DeliveryOrder order, FreezeDetector freezeDetector, @Nullable MaxAgeRule maxAge,
-			@Nullable KeyDirectives keyDirectives, @Nullable LetterTurns letterTurns) {
+			RecordHolder stuckHandlers, @Nullable DeliveryOrder order, FreezeDetector freezeDetector,
+			@Nullable MaxAgeRule maxAge, @Nullable KeyDirectives keyDirectives, @Nullable LetterTurns letterTurns) {
 		this.letterTurns = letterTurns;
 		this.keyDirectives = keyDirectives;
 		this.dispatcher = dispatcher;
@@ -69,13 +69,9 @@ public final class StartCheck implements StartCondition {
 		this.order = order;
 		this.freezeDetector = freezeDetector;
 		this.parkedRecords = parkedRecords;
+		this.stuckHandlers = stuckHandlers;
 		this.dispatch = parkedRecords::dispatch;
 		this.maxAge = maxAge;
-	}
-
-	/** Sets what parks a record while a stuck handler holds its key. */
-	public void awaitStuckHandlers(RecordHolder holder) {
-		this.stuckHandlers = holder;
 	}
 
 	@Override
@@ -110,7 +106,7 @@ public final class StartCheck implements StartCondition {
 
 	/** A stuck handler may never return, so an outage pause needs another trial. */
 	private boolean isKeyFree(StartRequest request) {
-		boolean isFree = this.stuckHandlers == null || this.stuckHandlers.admitOrPark(request);
+		boolean isFree = this.stuckHandlers.admitOrPark(request);
 		if (!isFree) {
 			this.parkedRecords.inOutage().replaceTrial(request.delivery());
 		}

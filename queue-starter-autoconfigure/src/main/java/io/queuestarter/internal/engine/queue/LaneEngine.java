@@ -199,9 +199,8 @@ public final class LaneEngine {
 		this.keyDirectives = new KeyDirectives(this.settler.interventions(), routes, this.parkedRecords,
 				copyWriter.journal(), time);
 		this.letterTurns = (order != null) ? new LetterTurns(order, this.parts) : null;
-		this.startCheck = new StartCheck(this.dispatcher, this.circuits, this.parkedRecords, order,
+		this.startCheck = new StartCheck(this.dispatcher, this.circuits, this.parkedRecords, this.stuckHandlers, order,
 				runtime.freezeDetector(), maxAge, this.keyDirectives, this.letterTurns);
-		this.startCheck.awaitStuckHandlers(this.stuckHandlers);
 		this.waitTimes = new WaitTimes(age);
 		this.poolUser = new LanePoolUser(settings.id(), () -> callsOf(this.limits),
 				() -> callsOf(limitsBeforeLowering()),

@@ -173,11 +173,11 @@ final class FailingService {
 		this.circuits.onChange(() -> this.concurrencyLimit.beginSlowStart(this.clock.nanoTime()));
 		ParkedRecords parkedRecords = new ParkedRecords(this.timer, this.dispatcher, this.clock);
 		Routes routes = new Routes(this.sideTopics, "{topic}-dlq");
+		StuckHandlers stuckHandlers = new StuckHandlers(this.dispatcher, Duration.ofSeconds(5), 62, this.clock);
 		this.settler = new Settler(TOPIC,
 				new FailureRule(3, Duration.ofHours(1), new ExceptionTypes(List.of(), List.of()), Holding.OFF),
 				new Backoff(Duration.ofMillis(100), 2, Duration.ofMinutes(5), 1, this.random::nextDouble), routes,
-				this::publish, this.dispatcher, this.concurrencyLimit, parkedRecords,
-				new StuckHandlers(this.dispatcher, Duration.ofSeconds(5), 62, this.clock),
+				this::publish, this.dispatcher, this.concurrencyLimit, parkedRecords, stuckHandlers,
 				new Outcomes(List.of(), new RecordJournal()), this.clock, (error) -> {
 					throw new IllegalStateException(error);
 				});
@@ -186,7 +186,7 @@ final class FailingService {
 						PartDecoder.single("value", new ByteArrayDeserializer()), false, true),
 				(record, acknowledgment, consumer) -> call((Attempt) acknowledgment), new MockConsumer<>("earliest"),
 				new AttemptOpener(this.settler, this.clock, () -> Duration.ofSeconds(30), Duration.ofSeconds(30),
-						new StartCheck(this.dispatcher, this.circuits, parkedRecords, null,
+						new StartCheck(this.dispatcher, this.circuits, parkedRecords, stuckHandlers, null,
 								new FreezeDetector(this.clock), null, null, null),
 						(first) -> {
 						}),

@@ -111,14 +111,13 @@ final class ManualLane implements CopyWriter {
 				new OutageSettings("orders", "provider", !has(Option.NO_PAUSES), true, false, false, true),
 				CircuitBreakerRegistry.ofDefaults(), null, this.clock);
 		ParkedRecords parkedRecords = new ParkedRecords(this.timer, this.dispatcher, this.clock);
+		this.stuckHandlers = new StuckHandlers(this.dispatcher, Duration.ofSeconds(5), 1, this.clock);
 		// The detector has its own clock, because it would take each leap for a freeze.
-		this.startCheck = new StartCheck(this.dispatcher, this.circuits, parkedRecords, order,
+		this.startCheck = new StartCheck(this.dispatcher, this.circuits, parkedRecords, this.stuckHandlers, order,
 				new FreezeDetector(new ManualClock()), null, null, null);
 		SideTopics sideTopics = new SideTopics("{topic}-side", "orders"::equals);
 		sideTopics.markExisting("orders", 1);
 		this.routes = new Routes(sideTopics, has(Option.NO_DEAD_LETTERS) ? null : "{topic}-dlq");
-		this.stuckHandlers = new StuckHandlers(this.dispatcher, Duration.ofSeconds(5), 1, this.clock);
-		this.startCheck.awaitStuckHandlers(this.stuckHandlers);
 		this.outcomes = new Outcomes(List.of(), this.journal);
 		this.settler = new Settler("orders",
 				new FailureRule(3, Duration.ofHours(1), new ExceptionTypes(List.of(), List.of()), Holding.OFF),

@@ -986,7 +986,7 @@ class SettlerTests {
 			call(attempt);
 		}, new MockConsumer<>("earliest"),
 				new AttemptOpener(this.settler, this.clock, () -> Duration.ofSeconds(30), Duration.ofSeconds(30),
-						new StartCheck(this.dispatcher, this.circuits, this.parkedRecords, null,
+						new StartCheck(this.dispatcher, this.circuits, this.parkedRecords, this.stuckHandlers, null,
 								new FreezeDetector(this.clock), null, null, null),
 						(first) -> {
 						}),

@@ -62,13 +62,13 @@ final class Stages {
 				new ExceptionTypes(List.of(), List.of()), Holding.OFF);
 		Backoff backoff = new Backoff(Duration.ofMillis(100), 2, Duration.ofMinutes(5), 1, () -> 0.5);
 		ParkedRecords parkedRecords = new ParkedRecords(timer, this.dispatcher, TimeSource.SYSTEM);
-		this.startCheck = new StartCheck(this.dispatcher, this.circuits, parkedRecords, null,
+		StuckHandlers stuckHandlers = new StuckHandlers(this.dispatcher, Duration.ofSeconds(5), 1, TimeSource.SYSTEM);
+		this.startCheck = new StartCheck(this.dispatcher, this.circuits, parkedRecords, stuckHandlers, null,
 				new FreezeDetector(TimeSource.SYSTEM), null, null, null);
 		this.settler = new Settler("orders", rule, backoff, new Routes(SIDE_TOPICS, null),
 				(delivery, failure, destination) -> {
 					throw new IllegalStateException("There is no dead-letter topic");
-				}, this.dispatcher, new ConcurrencyLimit(this.dispatcher, false, 0), parkedRecords,
-				new StuckHandlers(this.dispatcher, Duration.ofSeconds(5), 1, TimeSource.SYSTEM),
+				}, this.dispatcher, new ConcurrencyLimit(this.dispatcher, false, 0), parkedRecords, stuckHandlers,
 				new Outcomes(List.of(), new RecordJournal()), TimeSource.SYSTEM, (error) -> {
 					throw new IllegalStateException(error);
 				});
