@@ -93,8 +93,7 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 			return;
 		}
 		attempt.delivery().failedAttempts().held(this.rule.isHeld(history));
-		ServiceHealth.Noted noted = this.health.failed(attempt, failure, history, nowNanos);
-		Evidence evidence = this.health.evidence(attempt, failure, history, noted, nowNanos);
+		Evidence evidence = this.health.failed(attempt, failure, history, nowNanos);
 		Decision decision = this.rule.decide(failure, history, evidence, this.failedRecords.canDeadLetter(attempt));
 
 		addToRecord(attempt, failure, history, decision, nowNanos);

@@ -116,18 +116,20 @@ final class ServiceHealth {
 	}
 
 	/**
-	 * Notes a failure in the detectors that it concerns. Call it before the failure is
-	 * added to the record.
+	 * Notes a failure in the detectors that it concerns, and returns what they show then.
+	 * Call it before the failure is added to the record.
 	 */
-	Noted failed(Attempt attempt, AttemptFailure failure, RecordHistory history, long nowNanos) {
+	Evidence failed(Attempt attempt, AttemptFailure failure, RecordHistory history, long nowNanos) {
 		if (failure.isRefusal()) {
-			return new Noted(noteRefusal(attempt, failure, nowNanos), null);
+			return Evidence.busyFor(noteRefusal(attempt, failure, nowNanos));
 		}
 		FailedAttempts earlier = attempt.delivery().failedAttempts();
 		TimeoutCause cause = (!earlier.isHeld() && looksLikeTimeout(attempt, failure, nowNanos))
 				? this.concurrencyLimit.noteTimeout(attempt.startedNanos(), nowNanos) : null;
-		if (!countsTowardsOutage(history)) {
-			return new Noted(Scope.LANE, cause);
+		// A merged dead letter or a record of a failed batch counts only towards an
+		// overload.
+		if (history.isMerged() || history.isInFailedBatch()) {
+			return new Evidence(stateOfLane(cause), Scope.LANE, cause, Duration.ZERO, 0, null);
 		}
 		// Throttling counts as an outage, and so do refusals after ten minutes. Both
 		// still concern only their tenant or circuit key.
@@ -153,21 +155,20 @@ final class ServiceHealth {
 		if (failure.kind() == Kind.TIMEOUT && mayPauseAll(attempt)) {
 			noteUnanswered(attempt, nowNanos);
 		}
-		return new Noted(scope, cause);
+		return evidence(attempt, failure, scope, cause, nowNanos);
+	}
+
+	private static State stateOfLane(@Nullable TimeoutCause cause) {
+		return (cause == TimeoutCause.OVERLOAD) ? State.OVERLOADED : State.WELL;
 	}
 
 	/**
 	 * Reads the detectors that concern a failure. It adds nothing to them; like any read,
 	 * it lets them forget what has become too old.
 	 */
-	Evidence evidence(Attempt attempt, AttemptFailure failure, RecordHistory history, Noted noted, long nowNanos) {
-		if (failure.isRefusal()) {
-			return Evidence.busyFor(noted.scope());
-		}
-		State ofLane = (noted.timeoutCause() == TimeoutCause.OVERLOAD) ? State.OVERLOADED : State.WELL;
-		if (!countsTowardsOutage(history)) {
-			return new Evidence(ofLane, noted.scope(), noted.timeoutCause(), Duration.ZERO, 0, null);
-		}
+	private Evidence evidence(Attempt attempt, AttemptFailure failure, Scope scope, @Nullable TimeoutCause cause,
+			long nowNanos) {
+		State ofLane = stateOfLane(cause);
 		Circuit circuit = attempt.circuit();
 		boolean isTimeout = failure.kind() == Kind.TIMEOUT;
 		boolean hangsForSome = isTimeout && circuit.partialOutage().affects(attempt.delivery().tenantOrNull());
@@ -183,7 +184,7 @@ final class ServiceHealth {
 		// which clears the counts above.
 		State state = withPause(attempt, (ofLane == State.WELL && hangsForSome) ? State.HANGS_FOR_SOME : ofLane,
 				nowNanos);
-		return new Evidence(state, noted.scope(), noted.timeoutCause(), Duration.ofNanos(downNanos), hangingKeys, keys);
+		return new Evidence(state, scope, cause, Duration.ofNanos(downNanos), hangingKeys, keys);
 	}
 
 	/**
@@ -210,13 +211,6 @@ final class ServiceHealth {
 		Duration many = mayPauseAll(attempt) ? circuit.keysFailingFor(this.dispatcher.waitingForKey(), nowNanos) : null;
 		return new Evidence.Keys(many, Duration
 			.ofNanos(attempt.delivery().failedAttempts().nanosSinceFirstFault(circuit.laneNanos(nowNanos))));
-	}
-
-	/**
-	 * A merged dead letter or a record of a failed batch counts only towards an overload.
-	 */
-	private static boolean countsTowardsOutage(RecordHistory history) {
-		return !history.isMerged() && !history.isInFailedBatch();
 	}
 
 	/** A tenant that pauses alone is no sign that all records fail. */
@@ -369,15 +363,6 @@ final class ServiceHealth {
 
 	private @Nullable Object orderKey(Attempt attempt) {
 		return this.dispatcher.isOrdered() ? attempt.delivery().orderKey() : null;
-	}
-
-	/**
-	 * How the detectors have classified a failure.
-	 *
-	 * @param scope the records that share its service
-	 * @param timeoutCause why the attempt has timed out, or {@code null} if it has not
-	 */
-	record Noted(Scope scope, @Nullable TimeoutCause timeoutCause) {
 	}
 
 }
