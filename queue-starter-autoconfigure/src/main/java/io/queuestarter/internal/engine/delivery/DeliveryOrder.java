@@ -15,13 +15,7 @@ import io.queuestarter.internal.engine.dispatch.TaskOrder;
  * compared within a source partition, whose records without a key are one key, too: the
  * <em>null key</em>. <em>Immutable.</em>
  */
-public final class DeliveryOrder implements TaskOrder<Delivery> {
-
-	private final boolean byKey;
-
-	private DeliveryOrder(boolean byKey) {
-		this.byKey = byKey;
-	}
+public record DeliveryOrder(boolean byKey) implements TaskOrder<Delivery> {
 
 	/**
 	 * Creates the order for a queue's {@code ordering}.

@@ -12,19 +12,7 @@ import io.queuestarter.internal.engine.dispatch.Dispatcher;
  * Applies the outcome of each attempt exactly once. The first of handler result, timeout
  * and cancellation wins. <em>Thread-safe.</em>
  */
-final class OutcomeApplier {
-
-	private final Dispatcher<Delivery> dispatcher;
-
-	private final Consumer<Throwable> onFatalError;
-
-	private final Outcomes outcomes;
-
-	OutcomeApplier(Dispatcher<Delivery> dispatcher, Outcomes outcomes, Consumer<Throwable> onFatalError) {
-		this.outcomes = outcomes;
-		this.dispatcher = dispatcher;
-		this.onFatalError = onFatalError;
-	}
+record OutcomeApplier(Dispatcher<Delivery> dispatcher, Outcomes outcomes, Consumer<Throwable> onFatalError) {
 
 	/**
 	 * Applies the handler's result. Returns false if the attempt already has an outcome.

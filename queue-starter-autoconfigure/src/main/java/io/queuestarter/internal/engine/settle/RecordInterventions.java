@@ -34,7 +34,8 @@ import io.queuestarter.internal.engine.waiting.Routes;
  * The record's wait is ended, or its running attempt is cancelled. If the handler
  * finishes first, its result counts. <em>Thread-safe; never blocks.</em>
  */
-public final class RecordInterventions {
+public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeApplier applier,
+		ParkedRecords parkedRecords, StuckHandlers stuckHandlers, boolean isOrdered, TimeSource time) {
 
 	private static final Predicate<Attempt> ANY = (attempt) -> true;
 
@@ -45,31 +46,6 @@ public final class RecordInterventions {
 	 * for a record that is due already.
 	 */
 	private static final long MIN_WRITE_NANOS = TimeUnit.SECONDS.toNanos(5);
-
-	private final Routes routes;
-
-	private final CopyWriter copyWriter;
-
-	private final OutcomeApplier applier;
-
-	private final ParkedRecords parkedRecords;
-
-	private final StuckHandlers stuckHandlers;
-
-	private final boolean isOrdered;
-
-	private final TimeSource time;
-
-	RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeApplier applier, ParkedRecords parkedRecords,
-			StuckHandlers stuckHandlers, boolean isOrdered, TimeSource time) {
-		this.routes = routes;
-		this.copyWriter = copyWriter;
-		this.applier = applier;
-		this.parkedRecords = parkedRecords;
-		this.stuckHandlers = stuckHandlers;
-		this.isOrdered = isOrdered;
-		this.time = time;
-	}
 
 	/**
 	 * Moves a record that would block its partition to a side, schedule or dead-letter
