@@ -18,6 +18,8 @@ import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.copies.Destination;
 import io.queuestarter.internal.engine.copies.KafkaCopyWriter;
 import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.headers.CopyFormat;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole.Kind;
 import io.queuestarter.internal.engine.delivery.range.RetryCutOff;
 import io.queuestarter.internal.engine.journal.RecordEvent;
@@ -71,7 +73,7 @@ public final class Admission {
 		// @formatter:off
 		add(admissionSettings.neighbours(),                                                 Kind.SOURCE);
 		add(new OtherGroupRule(admissionSettings.group()),                                  Kind.SIDE, Kind.SCHEDULED);
-		add(new UnreadableRule(),                                                Kind.SIDE, Kind.SCHEDULED);
+		add(Admission::keepIfUnreadable,                                         Kind.SIDE, Kind.SCHEDULED);
 		add(new ForeignLaneRule(admissionSettings.group(), settings.lanes(), admissionSettings.onUnknownLane(), admissionSettings.foreignRoutes(), new LogLimit(time::nanoTime)), Kind.values());
 		if (admissionSettings.followsSchedules()) {
 			add(this.secondCopies,                                               Kind.SIDE);
@@ -97,6 +99,15 @@ public final class Admission {
 		for (Kind kind : kinds) {
 			this.rules.computeIfAbsent(kind, (same) -> new ArrayList<>()).add(rule);
 		}
+	}
+
+	/**
+	 * A copy that a later version has written in an unknown format stays unsettled until
+	 * an instance that can read it owns the partition.
+	 */
+	private static @Nullable AdmissionDecision keepIfUnreadable(Delivery delivery,
+			ConsumerRecord<byte[], byte[]> record, Lane lane) {
+		return CopyFormat.isReadable(record) ? null : AdmissionDecision.keep(WaitReason.UNREADABLE);
 	}
 
 	/** Forgets the records of the queue's last run. Call it before each start. */
