@@ -57,11 +57,8 @@ public final class FailedAttempts {
 	/** Whether the last attempt does not count. */
 	private boolean uncounted;
 
-	/** Time of the first refusal by a busy service; valid if there was one. */
-	private long firstRefusalNanos;
-
-	/** Volatile; read by the consumer thread. */
-	private volatile boolean refused;
+	/** Volatile; time of the first refusal by a busy service, or null. */
+	private volatile @Nullable Long firstRefusalNanos;
 
 	/** What was counted before the record was moved. */
 	private final @Nullable RetryState stored;
@@ -233,7 +230,7 @@ public final class FailedAttempts {
 
 	/** Time since the record was first refused, or 0 if it never was. */
 	public long nanosSinceFirstRefusal(long nowNanos) {
-		return this.refused ? nowNanos - this.firstRefusalNanos : 0;
+		return nowNanos - Objects.requireNonNullElse(this.firstRefusalNanos, nowNanos);
 	}
 
 	/**
@@ -241,8 +238,7 @@ public final class FailedAttempts {
 	 * the record.
 	 */
 	public void refused(long nowNanos) {
-		this.firstRefusalNanos = this.refused ? this.firstRefusalNanos : nowNanos;
-		this.refused = true;
+		this.firstRefusalNanos = Objects.requireNonNullElse(this.firstRefusalNanos, nowNanos);
 	}
 
 	/**
@@ -250,7 +246,7 @@ public final class FailedAttempts {
 	 * dead-lettered for blocking its partition.
 	 */
 	public boolean isOnlyRefused() {
-		return this.refused && !isCounted();
+		return this.firstRefusalNanos != null && !isCounted();
 	}
 
 	/** Returns whether the next attempt keeps the last number, and resets the flag. */
