@@ -36,7 +36,6 @@ import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
 import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.handler.BatchHandlerRunner;
-import io.queuestarter.internal.engine.handler.HandlerEnvironment;
 import io.queuestarter.internal.engine.handler.HandlerRunner;
 import io.queuestarter.internal.engine.handler.decode.PartDecoder;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
@@ -60,6 +59,7 @@ import io.queuestarter.internal.view.search.RecordOutcomes;
 import io.queuestarter.internal.view.search.RecordSearch;
 import io.queuestarter.internal.view.search.RecordStatus;
 import io.queuestarter.test.ManualTimer;
+import io.queuestarter.testkit.Environments;
 import io.queuestarter.testkit.RunningContainer;
 
 /**
@@ -246,15 +246,13 @@ final class Instance {
 		if (engine.settings().properties().batch() != null) {
 			BatchHandlerRunner runner = new BatchHandlerRunner(decoder,
 					(records, call, unused) -> this.handler.handle(records, (HandlerCall) call), none, engine.opener(),
-					HandlerEnvironment.NONE);
-			runner.setOrder(engine.newBatchOrder());
-			engine.runners().bind(runner);
+					Environments.PLAIN, engine.newBatchOrder());
+			engine.bind(runner);
 		}
 		else {
-			engine.runners()
-				.bind(new HandlerRunner(decoder,
-						(record, call, unused) -> this.handler.handle(List.of(record), (HandlerCall) call), none,
-						engine.opener(), HandlerEnvironment.NONE));
+			engine.bind(new HandlerRunner(decoder,
+					(record, call, unused) -> this.handler.handle(List.of(record), (HandlerCall) call), none,
+					engine.opener(), Environments.PLAIN));
 		}
 	}
 

@@ -13,7 +13,6 @@ import io.queuestarter.delivery.RolledBackException;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
-import io.queuestarter.internal.engine.delivery.attempt.Diagnosis;
 import io.queuestarter.internal.engine.dispatch.BatchRunner;
 import io.queuestarter.internal.engine.dispatch.TaskInSlot;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
@@ -21,47 +20,13 @@ import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
 /**
  * Calls the handler once for a batch, with one attempt per record. Records that cannot be
  * deserialized are left out and fail alone. <em>Thread-safe.</em>
+ *
+ * @param listener calls the handler method
+ * @param consumer placeholder that Spring Kafka passes as the consumer
  */
-public final class BatchHandlerRunner implements BatchRunner<Delivery> {
-
-	private final RecordDecoder decoder;
-
-	private final BatchAcknowledgingConsumerAwareMessageListener<Object, Object> listener;
-
-	private final Consumer<?, ?> consumer;
-
-	private final AttemptOpener opener;
-
-	private final HandlerEnvironment environment;
-
-	/** Set before the runner is bound to its lane. */
-	private Diagnosis diagnosis = Diagnosis.NONE;
-
-	/** Set before the runner is bound to its lane. */
-	private BatchOrder order = BatchOrder.NONE;
-
-	/**
-	 * Creates a runner.
-	 * @param listener calls the handler method
-	 * @param consumer placeholder that Spring Kafka passes as the consumer
-	 */
-	public BatchHandlerRunner(RecordDecoder decoder,
-			BatchAcknowledgingConsumerAwareMessageListener<Object, Object> listener, Consumer<?, ?> consumer,
-			AttemptOpener opener, HandlerEnvironment environment) {
-		this.decoder = decoder;
-		this.listener = listener;
-		this.consumer = consumer;
-		this.opener = opener;
-		this.environment = environment;
-	}
-
-	public void setDiagnosis(Diagnosis diagnosis) {
-		this.diagnosis = diagnosis;
-	}
-
-	public void setOrder(BatchOrder order) {
-		this.order = order;
-	}
+public record BatchHandlerRunner(RecordDecoder decoder,
+		BatchAcknowledgingConsumerAwareMessageListener<Object, Object> listener, Consumer<?, ?> consumer,
+		AttemptOpener opener, HandlerEnvironment environment, BatchOrder order) implements BatchRunner<Delivery> {
 
 	/** Runs a batch, and returns the tasks whose slots the caller must release. */
 	@Override
@@ -73,7 +38,6 @@ public final class BatchHandlerRunner implements BatchRunner<Delivery> {
 		for (TaskInSlot<Delivery> taken : batch) {
 			Attempt attempt = open(taken, leftOut);
 			if (attempt != null) {
-				attempt.setDiagnosis(this.diagnosis);
 				begun.add(taken);
 				attempts.add(attempt);
 			}

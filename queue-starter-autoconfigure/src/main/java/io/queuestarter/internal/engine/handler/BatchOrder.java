@@ -14,21 +14,10 @@ import io.queuestarter.internal.engine.delivery.attempt.Attempt;
  * Keeps the order of each key in a batch that has partly failed. If record 1 of a key
  * fails and record 2 counts as processed, the retry of record 1 runs last. So record 2
  * runs again after it. <em>Thread-safe.</em>
+ *
+ * @param order the lane's order, or {@code null} if it is unordered
  */
-public final class BatchOrder {
-
-	/** For an unordered queue. */
-	static final BatchOrder NONE = new BatchOrder(null);
-
-	private final @Nullable DeliveryOrder order;
-
-	/**
-	 * Creates the rule of a lane.
-	 * @param order its order, or {@code null} if it is unordered
-	 */
-	public BatchOrder(@Nullable DeliveryOrder order) {
-		this.order = order;
-	}
+public record BatchOrder(@Nullable DeliveryOrder order) {
 
 	/**
 	 * Finds the records that must run again because of an earlier record of their key.

@@ -14,6 +14,7 @@ import io.queuestarter.internal.base.log.LogContext;
 import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
+import io.queuestarter.internal.engine.delivery.attempt.Diagnosis;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
 import io.queuestarter.internal.engine.handler.pool.PoolUser;
 
@@ -23,12 +24,6 @@ import io.queuestarter.internal.engine.handler.pool.PoolUser;
  * <em>Thread-safe.</em>
  */
 public final class HandlerEnvironment {
-
-	/**
-	 * Propagates headers only, without MDC and observation.
-	 */
-	public static final HandlerEnvironment NONE = new HandlerEnvironment("", new IdentityRule("", IdentityRule.RECORD),
-			false, null);
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(HandlerEnvironment.class);
 
@@ -42,12 +37,9 @@ public final class HandlerEnvironment {
 
 	private final PoolUser lane;
 
-	private final LogLimit logLimit = new LogLimit(TimeSource.SYSTEM::nanoTime);
+	private final Diagnosis diagnosis;
 
-	/** Creates the environment of a lane that has the default number of slots. */
-	public HandlerEnvironment(String queue, IdentityRule identities, boolean mdc, @Nullable AttemptObserver observer) {
-		this(queue, identities, mdc, observer, (size) -> 0);
-	}
+	private final LogLimit logLimit = new LogLimit(TimeSource.SYSTEM::nanoTime);
 
 	/**
 	 * Creates an environment.
@@ -57,8 +49,9 @@ public final class HandlerEnvironment {
 	 * @param observer observes attempts, or {@code null}
 	 */
 	public HandlerEnvironment(String queue, IdentityRule identities, boolean mdc, @Nullable AttemptObserver observer,
-			PoolUser lane) {
+			PoolUser lane, Diagnosis diagnosis) {
 		this.lane = lane;
+		this.diagnosis = diagnosis;
 		this.queue = queue;
 		this.identities = identities;
 		this.mdc = mdc;
@@ -70,6 +63,7 @@ public final class HandlerEnvironment {
 	 * @return the scope; the same thread must close it after reporting the result
 	 */
 	HandlerScope begin(Attempt attempt) {
+		attempt.setDiagnosis(this.diagnosis);
 		HandlerScope scope = new HandlerScope(this, attempt, observe(attempt));
 		attempt.attachScope(scope);
 		try {
@@ -92,6 +86,9 @@ public final class HandlerEnvironment {
 			return () -> {
 			};
 		}
+		for (Attempt attempt : attempts) {
+			attempt.setDiagnosis(this.diagnosis);
+		}
 		Attempt first = attempts.get(0);
 		LogContext before = LogContext.current();
 		Runnable end = () -> {
@@ -99,7 +96,7 @@ public final class HandlerEnvironment {
 			before.set();
 		};
 		try {
-			fillMdc(first);
+			fillBatchMdc(first);
 			if (first.delivery().context().hasLanesOrZones()) {
 				CurrentContext.set(first);
 			}
@@ -135,7 +132,23 @@ public final class HandlerEnvironment {
 		}
 	}
 
-	private void fillMdc(Attempt first) {
+	void fillMdc(Attempt attempt) {
+		if (!this.mdc) {
+			return;
+		}
+		MDC.put("queue", this.queue);
+		MDC.put("topic", attempt.record().topic());
+		MDC.put("partition", Integer.toString(attempt.record().partition()));
+		MDC.put("offset", Long.toString(attempt.record().offset()));
+		MDC.put("attempt", Integer.toString(attempt.attempt()));
+		MDC.put("lane", attempt.lane());
+		String zone = attempt.zone();
+		if (zone != null) {
+			MDC.put("zone", zone);
+		}
+	}
+
+	private void fillBatchMdc(Attempt first) {
 		if (!this.mdc) {
 			return;
 		}
@@ -191,14 +204,6 @@ public final class HandlerEnvironment {
 
 	PoolUser lane() {
 		return this.lane;
-	}
-
-	String queue() {
-		return this.queue;
-	}
-
-	boolean hasMdc() {
-		return this.mdc;
 	}
 
 }

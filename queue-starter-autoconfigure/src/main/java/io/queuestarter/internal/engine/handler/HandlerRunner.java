@@ -7,46 +7,18 @@ import org.springframework.kafka.listener.AcknowledgingConsumerAwareMessageListe
 import io.queuestarter.delivery.RolledBackException;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
-import io.queuestarter.internal.engine.delivery.attempt.Diagnosis;
 import io.queuestarter.internal.engine.dispatch.TaskRunner;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
 
 /**
  * Runs one attempt on a worker thread: starts it, calls the handler and reports the
  * result. An asynchronous result is reported later. <em>Thread-safe.</em>
+ *
+ * @param listener calls the handler method
+ * @param consumer placeholder that Spring Kafka passes as the consumer
  */
-public final class HandlerRunner implements TaskRunner<Delivery> {
-
-	private final RecordDecoder decoder;
-
-	private final AcknowledgingConsumerAwareMessageListener<Object, Object> listener;
-
-	private final Consumer<?, ?> consumer;
-
-	private final AttemptOpener opener;
-
-	private final HandlerEnvironment environment;
-
-	/** Set before the runner is bound to its lane. */
-	private Diagnosis diagnosis = Diagnosis.NONE;
-
-	/**
-	 * Creates a runner.
-	 * @param listener calls the handler method
-	 * @param consumer placeholder that Spring Kafka passes as the consumer
-	 */
-	public HandlerRunner(RecordDecoder decoder, AcknowledgingConsumerAwareMessageListener<Object, Object> listener,
-			Consumer<?, ?> consumer, AttemptOpener opener, HandlerEnvironment environment) {
-		this.decoder = decoder;
-		this.listener = listener;
-		this.consumer = consumer;
-		this.opener = opener;
-		this.environment = environment;
-	}
-
-	public void setDiagnosis(Diagnosis diagnosis) {
-		this.diagnosis = diagnosis;
-	}
+public record HandlerRunner(RecordDecoder decoder, AcknowledgingConsumerAwareMessageListener<Object, Object> listener,
+		Consumer<?, ?> consumer, AttemptOpener opener, HandlerEnvironment environment) implements TaskRunner<Delivery> {
 
 	/** Runs a record, and returns whether the caller must release the slot. */
 	@Override
@@ -55,7 +27,6 @@ public final class HandlerRunner implements TaskRunner<Delivery> {
 		if (attempt == null) {
 			return true;
 		}
-		attempt.setDiagnosis(this.diagnosis);
 		HandlerScope scope = null;
 		try {
 			scope = this.environment.begin(attempt);

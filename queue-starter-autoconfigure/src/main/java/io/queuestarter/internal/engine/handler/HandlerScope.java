@@ -55,29 +55,13 @@ final class HandlerScope implements AttemptScope, TransactionGuard.Call {
 			this.traced = LogContext.current();
 		}
 		try {
-			fillMdc();
+			this.environment.fillMdc(this.attempt);
 		}
 		catch (Throwable ex) {
 			this.environment.logIncompleteMdc(this.attempt, ex);
 		}
 		if (this.attempt.delivery().context().hasLanesOrZones()) {
 			CurrentContext.set(this.attempt);
-		}
-	}
-
-	private void fillMdc() {
-		if (!this.environment.hasMdc()) {
-			return;
-		}
-		MDC.put("queue", this.environment.queue());
-		MDC.put("topic", this.attempt.record().topic());
-		MDC.put("partition", Integer.toString(this.attempt.record().partition()));
-		MDC.put("offset", Long.toString(this.attempt.record().offset()));
-		MDC.put("attempt", Integer.toString(this.attempt.attempt()));
-		MDC.put("lane", this.attempt.lane());
-		String zone = this.attempt.zone();
-		if (zone != null) {
-			MDC.put("zone", zone);
 		}
 	}
 
@@ -124,7 +108,7 @@ final class HandlerScope implements AttemptScope, TransactionGuard.Call {
 			if (trace != null) {
 				trace.add();
 			}
-			fillMdc();
+			this.environment.fillMdc(this.attempt);
 		}, task);
 	}
 

@@ -3,6 +3,7 @@ package io.queuestarter.internal.engine.queue;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -28,14 +29,15 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.RecordAge;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.dispatch.BatchRunner;
 import io.queuestarter.internal.engine.dispatch.Batching;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
+import io.queuestarter.internal.engine.dispatch.TaskRunner;
 import io.queuestarter.internal.engine.dispatch.Tenancy;
 import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
 import io.queuestarter.internal.engine.handler.AttemptOpener;
 import io.queuestarter.internal.engine.handler.BatchOrder;
 import io.queuestarter.internal.engine.handler.EarlierPasses;
-import io.queuestarter.internal.engine.handler.LateBoundRunner;
 import io.queuestarter.internal.engine.handler.decode.ContentDecoders;
 import io.queuestarter.internal.engine.handler.pool.PoolUser;
 import io.queuestarter.internal.engine.outage.Circuits;
@@ -135,7 +137,11 @@ public final class LaneEngine {
 
 	private final Settler settler;
 
-	private final LateBoundRunner runners = new LateBoundRunner();
+	/** Volatile; set before the container starts, unless the handler takes batches. */
+	private volatile @Nullable TaskRunner<Delivery> runner;
+
+	/** Volatile; set before the container starts, if the handler takes batches. */
+	private volatile @Nullable BatchRunner<Delivery> batchRunner;
 
 	/**
 	 * Volatile; the container's concurrency, if the queue is an adopted
@@ -233,7 +239,8 @@ public final class LaneEngine {
 	private @Nullable Batching<Delivery> batching() {
 		QueueProperties.Batch batch = this.settings.properties().batch();
 		int calls = this.settings.concurrency();
-		return (batch != null) ? new Batching<>(batch.size(), batch.linger().toNanos(), this.runners,
+		return (batch != null) ? new Batching<>(batch.size(), batch.linger().toNanos(),
+				(records) -> Objects.requireNonNull(this.batchRunner).run(records),
 				(calls > 0) ? calls : Integer.MAX_VALUE) : null;
 	}
 
@@ -268,7 +275,7 @@ public final class LaneEngine {
 		if (this.cpuLimiter != null) {
 			this.cpuLimiter.enter();
 		}
-		return this.runners.run(delivery, slot);
+		return Objects.requireNonNull(this.runner).run(delivery, slot);
 	}
 
 	/**
@@ -314,9 +321,14 @@ public final class LaneEngine {
 		}
 	}
 
-	/** Holds the code that calls the lane's handler. The handler is registered there. */
-	public LateBoundRunner runners() {
-		return this.runners;
+	/** Sets what calls the handler, which is known only after the lane was created. */
+	public void bind(TaskRunner<Delivery> runner) {
+		this.runner = runner;
+	}
+
+	/** Sets what calls a handler that takes batches. */
+	public void bind(BatchRunner<Delivery> runner) {
+		this.batchRunner = runner;
 	}
 
 	public QueueSettings settings() {

@@ -166,12 +166,12 @@ public final class QueueBinding implements AutoCloseable {
 		}
 		IdentityRule identities = queue.identities(engine.lane());
 		LaneInbox inbox = (queue.settings().inbox() != null) ? inboxOf(engine, handler, identities) : null;
-		HandlerEnvironment environment = new HandlerEnvironment(id, identities, this.application.hasMdc(), observer,
-				engine.poolUser());
-		RecordFiltering filtering = filteringFor(engine, handler);
 		Diagnosis diagnosis = (handler instanceof AnnotatedHandler) ? new Diagnosis(
 				new DeserializerCures(decoder, handler.methods(), queue.settings().properties().batch() != null)::find)
 				: Diagnosis.NONE;
+		HandlerEnvironment environment = new HandlerEnvironment(id, identities, this.application.hasMdc(), observer,
+				engine.poolUser(), diagnosis);
+		RecordFiltering filtering = filteringFor(engine, handler);
 		Consumer<?, ?> consumer = new WorkerConsumer(queue).proxy();
 		if (inbox != null) {
 			engine.askBeforeExpiry(
@@ -183,16 +183,12 @@ public final class QueueBinding implements AutoCloseable {
 			var filtered = filtering.wrap(batches);
 			var runner = new BatchHandlerRunner(decoder,
 					handler.callsInterceptors() ? filtered : TracingAgent.trace(filtered), consumer, engine.opener(),
-					environment);
-			runner.setDiagnosis(diagnosis);
-			runner.setOrder(engine.newBatchOrder());
-			engine.runners().bind((batch) -> runner.run(handler.arrange(batch)));
+					environment, engine.newBatchOrder());
+			engine.bind((batch) -> runner.run(handler.arrange(batch)));
 		}
 		else {
 			var records = handler.recordListener(engine, inbox);
-			var runner = new HandlerRunner(decoder, filtering.wrap(records), consumer, engine.opener(), environment);
-			runner.setDiagnosis(diagnosis);
-			engine.runners().bind(runner);
+			engine.bind(new HandlerRunner(decoder, filtering.wrap(records), consumer, engine.opener(), environment));
 		}
 	}
 

@@ -50,7 +50,6 @@ import io.queuestarter.internal.engine.failure.ExceptionTypes;
 import io.queuestarter.internal.engine.failure.FailureRule;
 import io.queuestarter.internal.engine.failure.Holding;
 import io.queuestarter.internal.engine.handler.AttemptOpener;
-import io.queuestarter.internal.engine.handler.HandlerEnvironment;
 import io.queuestarter.internal.engine.handler.HandlerRunner;
 import io.queuestarter.internal.engine.handler.decode.PartDecoder;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
@@ -67,6 +66,7 @@ import io.queuestarter.internal.engine.waiting.Routes;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 import io.queuestarter.test.ManualClock;
 import io.queuestarter.test.ManualTimer;
+import io.queuestarter.testkit.Environments;
 import io.queuestarter.testkit.Records;
 
 /**
@@ -190,7 +190,7 @@ final class FailingService {
 								new FreezeDetector(this.clock), null, null, null),
 						(first) -> {
 						}),
-				HandlerEnvironment.NONE);
+				Environments.PLAIN);
 		ByteBudget bytes = new ByteBudget(10 << 20, () -> {
 		});
 		this.intake = new Intake(new IntakeLimits(Integer.MAX_VALUE, 1_000, 10 << 20, 500, 5 << 20),

@@ -28,7 +28,7 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.dispatch.BatchRunner;
 import io.queuestarter.internal.engine.dispatch.TaskInSlot;
 import io.queuestarter.internal.engine.handler.BatchHandlerRunner;
-import io.queuestarter.internal.engine.handler.HandlerEnvironment;
+import io.queuestarter.internal.engine.handler.BatchOrder;
 import io.queuestarter.internal.engine.handler.HandlerRunner;
 import io.queuestarter.internal.engine.handler.decode.PartDecoder;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
@@ -39,6 +39,7 @@ import io.queuestarter.internal.engine.queue.runtime.ManualRuntime;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.test.ManualTimer;
+import io.queuestarter.testkit.Environments;
 import io.queuestarter.testkit.RunningContainer;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -101,18 +102,17 @@ final class SimulatedProcess {
 			BatchRunner<Delivery> runner = new BatchHandlerRunner(decoder,
 					(records, acknowledgment, consumer) -> watch(
 							() -> handle(records, (HandlerCall) Objects.requireNonNull(acknowledgment))),
-					CONSUMER, engine.opener(), HandlerEnvironment.NONE);
-			engine.runners().bind((batch) -> {
+					CONSUMER, engine.opener(), Environments.PLAIN, new BatchOrder(null));
+			engine.bind((batch) -> {
 				this.taken = batch;
 				return runner.run(batch);
 			});
 		}
 		else {
-			engine.runners()
-				.bind(new HandlerRunner(decoder,
-						(record, acknowledgment,
-								consumer) -> watch(() -> handle((Attempt) Objects.requireNonNull(acknowledgment))),
-						CONSUMER, engine.opener(), HandlerEnvironment.NONE));
+			engine.bind(new HandlerRunner(decoder,
+					(record, acknowledgment,
+							consumer) -> watch(() -> handle((Attempt) Objects.requireNonNull(acknowledgment))),
+					CONSUMER, engine.opener(), Environments.PLAIN));
 		}
 	}
 

@@ -231,7 +231,7 @@ class BatchCallTests {
 					this.range.admit(Records.record(Records.partition(0), offset, 10), RecordContext.DEFAULT, 0)
 						.start(this.answers, index, new ManualClock(), TIMEOUT, Trust.circuit())));
 		}
-		BatchCall call = new BatchCall(List.copyOf(this.attempts), this.answers, (poolSize) -> 0, BatchOrder.NONE);
+		BatchCall call = new BatchCall(List.copyOf(this.attempts), this.answers, (poolSize) -> 0, new BatchOrder(null));
 		call.enter();
 		return call;
 	}

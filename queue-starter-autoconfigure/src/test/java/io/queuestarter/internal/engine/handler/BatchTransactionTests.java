@@ -41,7 +41,7 @@ class BatchTransactionTests {
 		Manager manager = new Manager();
 		new TransactionGuard().postProcessAfterInitialization(manager, "manager");
 		TransactionTemplate transactions = new TransactionTemplate(manager);
-		BatchCall call = new BatchCall(attempts, this.answers, (size) -> 0, BatchOrder.NONE);
+		BatchCall call = new BatchCall(attempts, this.answers, (size) -> 0, new BatchOrder(null));
 		call.enter();
 		try {
 			transactions.executeWithoutResult((look) -> {
@@ -63,7 +63,7 @@ class BatchTransactionTests {
 	@ValueSource(booleans = { true, false })
 	void recordThatAFailureDoesNotNameIsSettledOnlyWithItsSends(boolean isStored) {
 		CompletableFuture<String> answer = new CompletableFuture<>();
-		BatchCall call = new BatchCall(twoAttempts(), this.answers, (size) -> 0, BatchOrder.NONE);
+		BatchCall call = new BatchCall(twoAttempts(), this.answers, (size) -> 0, new BatchOrder(null));
 		call.enter();
 		CallSends.track("The send", () -> answer);
 		call.failed(new BatchListenerFailedException("bad", 1));
@@ -87,7 +87,7 @@ class BatchTransactionTests {
 		List<Attempt> attempts = twoAttempts();
 		Manager manager = new Manager();
 		new TransactionGuard().postProcessAfterInitialization(manager, "manager");
-		BatchCall call = new BatchCall(attempts, this.answers, (size) -> 0, BatchOrder.NONE);
+		BatchCall call = new BatchCall(attempts, this.answers, (size) -> 0, new BatchOrder(null));
 		call.enter();
 		new TransactionTemplate(manager).executeWithoutResult((first) -> {
 		});

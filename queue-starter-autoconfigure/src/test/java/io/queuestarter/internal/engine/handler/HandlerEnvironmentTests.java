@@ -21,6 +21,7 @@ import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
+import io.queuestarter.internal.engine.delivery.attempt.Diagnosis;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
@@ -55,7 +56,7 @@ class HandlerEnvironmentTests {
 			PartDecoder.single("value", new ByteArrayDeserializer()), false, true);
 
 	private final HandlerEnvironment environment = new HandlerEnvironment("orders",
-			new IdentityRule("group", IdentityRule.RECORD), true, null);
+			new IdentityRule("group", IdentityRule.RECORD), true, null, (poolSize) -> 0, Diagnosis.NONE);
 
 	private final List<String> calls = new ArrayList<>();
 
@@ -145,7 +146,7 @@ class HandlerEnvironmentTests {
 					public void end(AttemptOutcome outcome, @Nullable Throwable error) {
 					}
 
-				});
+				}, (poolSize) -> 0, Diagnosis.NONE);
 
 		runner(observed).run(delivery(), 0);
 
@@ -183,7 +184,7 @@ class HandlerEnvironmentTests {
 
 	private BatchHandlerRunner batchRunner() {
 		return new BatchHandlerRunner(this.decoder, (records, acknowledgment, consumer) -> this.calls.add("batch"),
-				new MockConsumer<>("earliest"), opener(), this.environment);
+				new MockConsumer<>("earliest"), opener(), this.environment, new BatchOrder(null));
 	}
 
 	private Delivery delivery() {

@@ -444,7 +444,7 @@ class PoolGuardTests {
 		Attempt attempt = this.range
 			.admit(Records.record(Records.partition(0), this.calls.size(), 10), RecordContext.DEFAULT, 0)
 			.start(answers, 0, this.clock, TIMEOUT, this.circuit);
-		BatchCall batch = new BatchCall(List.of(attempt), answers, user, BatchOrder.NONE);
+		BatchCall batch = new BatchCall(List.of(attempt), answers, user, new BatchOrder(null));
 		Call call = new Call(attempt, CompletableFuture.runAsync(() -> {
 			batch.enter();
 			try {

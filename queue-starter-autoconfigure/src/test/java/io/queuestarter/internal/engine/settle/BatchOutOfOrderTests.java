@@ -25,7 +25,7 @@ import io.queuestarter.internal.engine.failure.FailureRule;
 import io.queuestarter.internal.engine.failure.Holding;
 import io.queuestarter.internal.engine.handler.AttemptOpener;
 import io.queuestarter.internal.engine.handler.BatchHandlerRunner;
-import io.queuestarter.internal.engine.handler.HandlerEnvironment;
+import io.queuestarter.internal.engine.handler.BatchOrder;
 import io.queuestarter.internal.engine.handler.decode.PartDecoder;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
 import io.queuestarter.internal.engine.journal.RecordJournal;
@@ -34,6 +34,7 @@ import io.queuestarter.internal.engine.waiting.Routes;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 import io.queuestarter.test.ManualClock;
 import io.queuestarter.test.ManualTimer;
+import io.queuestarter.testkit.Environments;
 import io.queuestarter.testkit.Records;
 import io.queuestarter.testkit.Trust;
 
@@ -85,7 +86,7 @@ class BatchOutOfOrderTests {
 					throw new QueueBatchException(Map.of(0, new QueueRejectException("bad")));
 				}, new MockConsumer<>("earliest"),
 				new AttemptOpener(settler, this.clock, () -> timeout, timeout, Trust.startCondition(), (first) -> {
-				}), HandlerEnvironment.NONE);
+				}), Environments.PLAIN, new BatchOrder(null));
 		Delivery first = this.range.admit(Records.record(Records.partition(0), 0, 10), RecordContext.DEFAULT, 0);
 		Delivery second = this.range.admit(Records.record(Records.partition(0), 1, 10), RecordContext.DEFAULT, 0);
 		this.range.queues().own().get(0).submit(List.of(first, second));

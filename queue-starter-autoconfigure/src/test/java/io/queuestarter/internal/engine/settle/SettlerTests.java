@@ -48,7 +48,6 @@ import io.queuestarter.internal.engine.failure.ExceptionTypes;
 import io.queuestarter.internal.engine.failure.FailureRule;
 import io.queuestarter.internal.engine.failure.Holding;
 import io.queuestarter.internal.engine.handler.AttemptOpener;
-import io.queuestarter.internal.engine.handler.HandlerEnvironment;
 import io.queuestarter.internal.engine.handler.HandlerRunner;
 import io.queuestarter.internal.engine.handler.decode.PartDecoder;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
@@ -61,6 +60,7 @@ import io.queuestarter.internal.engine.waiting.Routes;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 import io.queuestarter.test.ManualClock;
 import io.queuestarter.test.ManualTimer;
+import io.queuestarter.testkit.Environments;
 import io.queuestarter.testkit.LogLines;
 import io.queuestarter.testkit.Records;
 import io.queuestarter.testkit.Trust;
@@ -990,7 +990,7 @@ class SettlerTests {
 								new FreezeDetector(this.clock), null, null, null),
 						(first) -> {
 						}),
-				HandlerEnvironment.NONE)
+				Environments.PLAIN)
 			.run(delivery, slot);
 	}
 

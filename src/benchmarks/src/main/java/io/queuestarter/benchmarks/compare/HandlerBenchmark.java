@@ -36,6 +36,7 @@ import org.springframework.messaging.handler.annotation.support.DefaultMessageHa
 
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.context.RecordContext;
+import io.queuestarter.internal.engine.delivery.attempt.Diagnosis;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
@@ -110,7 +111,8 @@ public class HandlerBenchmark {
 				Stages.TIMEOUT, this.stages.startCheck(), (first) -> {
 				});
 		return new HandlerRunner(decoder, listener, new MockConsumer<>("earliest"), opener,
-				new HandlerEnvironment("orders", new IdentityRule("group", IdentityRule.RECORD), this.mdc, null));
+				new HandlerEnvironment("orders", new IdentityRule("group", IdentityRule.RECORD), this.mdc, null,
+						(poolSize) -> 0, Diagnosis.NONE));
 	}
 
 	/**
