@@ -21,7 +21,7 @@ import io.queuestarter.setting.QueueProperties;
  * These values have the precedence of an annotation's attributes, so only keys under
  * {@code kafka-queue.listeners} override them.
  */
-final class AdoptedSettings {
+record AdoptedSettings(AdoptedListener listener, SettingLookup lookup) {
 
 	private static final String RULE = "retry.rule";
 
@@ -43,15 +43,6 @@ final class AdoptedSettings {
 	private static final Pattern RANDOM_GROUP = Pattern.compile("\\p{XDigit}{8}(-?\\p{XDigit}{4}){4}\\p{XDigit}{8}");
 
 	private static final int MAX_SLOTS = QueueSettings.Adopted.MAX_SLOTS;
-
-	private final AdoptedListener listener;
-
-	private final SettingLookup lookup;
-
-	AdoptedSettings(AdoptedListener listener, SettingLookup lookup) {
-		this.listener = listener;
-		this.lookup = lookup;
-	}
 
 	/** Whether a key of {@code kafka-queue.defaults} applies. */
 	static boolean inherits(String key) {
@@ -126,13 +117,12 @@ final class AdoptedSettings {
 			// {topic}-dlq, it could skip topics of the application.
 			this.lookup.derive("dlq.topic", "{topic}-queue-dlq");
 		}
-		for (String key : List.of("retry.max-attempts", "retry.give-up-after", "retry.outage-for", "retry.dlq-for",
-				"retry.initial-interval", "retry.multiplier", "retry.max-interval", "retry.jitter")) {
-			if (followsErrorHandler() && this.lookup.isUnderId(key)) {
-				this.lookup.find(key);
-				throw this.lookup.superfluous(key, "the listener's error handler decides about failures",
-						"Set " + RULE + " to queue, or remove the setting.");
-			}
+		if (followsErrorHandler()) {
+			this.lookup.refuseUnderId(
+					List.of("retry.max-attempts", "retry.give-up-after", "retry.outage-for", "retry.dlq-for",
+							"retry.initial-interval", "retry.multiplier", "retry.max-interval", "retry.jitter"),
+					"the listener's error handler decides about failures",
+					"Set " + RULE + " to queue, or remove the setting.");
 		}
 		return new QueueSettings.Adopted(this.lookup.isUnderId(MAX_IN_FLIGHT) ? 0 : this.listener.concurrency(),
 				this.lookup.isUnderId(DRAIN_TIMEOUT) ? this.lookup.get(DRAIN_TIMEOUT, Duration.class)

@@ -25,18 +25,9 @@ import io.queuestarter.setting.QueueProperties.Lanes;
  * instance processes it. Records of all other lanes are "foreign", and {@code
  * lanes.on-foreign} says what happens to them.
  */
-final class LaneResolver {
+record LaneResolver(SettingLookup lookup, QueueSettings queueSettings) {
 
 	private static final String NAME = "[a-zA-Z0-9_-]+";
-
-	private final SettingLookup lookup;
-
-	private final QueueSettings queueSettings;
-
-	LaneResolver(SettingLookup lookup, QueueSettings queueSettings) {
-		this.lookup = lookup;
-		this.queueSettings = queueSettings;
-	}
 
 	/**
 	 * Returns the default of {@code lanes.on-foreign}. Foreign records are skipped only

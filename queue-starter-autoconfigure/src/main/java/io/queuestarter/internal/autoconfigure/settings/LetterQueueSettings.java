@@ -77,19 +77,14 @@ record LetterQueueSettings(Queue mainQueue) {
 			.allMatch((lane) -> lane.properties().dlq().exceptionDetails());
 	}
 
-	/**
-	 * Rejects the settings that a dead-letter listener cannot change. The key is looked
-	 * up first, so that the error can name its value and origin.
-	 */
+	/** Rejects the settings that a dead-letter listener cannot change. */
 	void refuseFixedKeys(SettingLookup lookup) {
-		for (String key : List.of("dlq.enabled", "dlq.topic", "retry.side-topic", "retry.max-attempts",
-				"retry.give-up-after", "retry.dlq-for", "lanes.header", "lanes.serve", "lanes.named")) {
-			if (lookup.isUnderId(key)) {
-				lookup.find(key);
-				throw lookup.superfluous(key, "a dead-letter listener follows the lanes of queue '"
-						+ this.mainQueue.id() + "', and is retried without end", "Remove the setting.");
-			}
-		}
+		lookup.refuseUnderId(
+				List.of("dlq.enabled", "dlq.topic", "retry.side-topic", "retry.max-attempts", "retry.give-up-after",
+						"retry.dlq-for", "lanes.header", "lanes.serve", "lanes.named"),
+				"a dead-letter listener follows the lanes of queue '" + this.mainQueue.id()
+						+ "', and is retried without end",
+				"Remove the setting.");
 	}
 
 	/**

@@ -5,8 +5,6 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.IntSupplier;
@@ -18,7 +16,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+
 import org.springframework.core.env.Environment;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 import org.springframework.util.unit.DataSize;
 
@@ -51,8 +51,13 @@ import io.queuestarter.setting.QueueProperties.Retry;
  * The lookup keeps the first value that it finds for a key. So all defaults are derived,
  * and all texts normalized, before the whole {@code QueueProperties} is resolved. An
  * "adopted" listener is a {@code KafkaListener} method that runs as a queue.
+ *
+ * @param poolSize size of the application's main connection pool;
+ * {@link Integer#MAX_VALUE} if unknown
  */
-public final class QueueSettingsResolver implements QueueSettingsSource {
+public record QueueSettingsResolver(KafkaQueueProperties properties, Environment environment,
+		UnaryOperator<String> expressionResolver, @Nullable ClassLoader classLoader, IntSupplier poolSize,
+		Supplier<Collection<String>> ids) implements QueueSettingsSource {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(QueueSettingsResolver.class);
 
@@ -72,33 +77,6 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 
 	private static final Pattern INBOX_HEADER = Pattern.compile("(?i)header\\s*[:=](.*)");
 
-	private final KafkaQueueProperties properties;
-
-	private final Environment environment;
-
-	private final UnaryOperator<String> expressionResolver;
-
-	private final @Nullable ClassLoader classLoader;
-
-	/**
-	 * Size of the application's main connection pool; {@link Integer#MAX_VALUE} if
-	 * unknown.
-	 */
-	private final IntSupplier poolSize;
-
-	private final Supplier<Collection<String>> ids;
-
-	public QueueSettingsResolver(KafkaQueueProperties properties, Environment environment,
-			UnaryOperator<String> expressionResolver, @Nullable ClassLoader classLoader, IntSupplier poolSize,
-			Supplier<Collection<String>> ids) {
-		this.ids = ids;
-		this.properties = properties;
-		this.environment = environment;
-		this.expressionResolver = expressionResolver;
-		this.classLoader = classLoader;
-		this.poolSize = poolSize;
-	}
-
 	@Override
 	public QueueSettings settingsOf(QueueDefinition definition) {
 		String entry = Names.keyOf(definition.id(), this.properties.listenerKeys(), this.ids.get())
@@ -110,19 +88,18 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 		if (letters != null) {
 			letters.refuseFixedKeys(lookup);
 		}
-		QueueSettings queue = settings(lookup, definition, definition.id(), lookup.origins());
+		QueueSettings queue = settings(lookup, definition, definition.id());
 		checkQueue(lookup, queue);
 		if (letters != null) {
 			return letters.withLanes(queue);
 		}
 		QueueSettings resolved = queue.with(new LaneResolver(lookup, queue).resolve((name, lane) -> {
-			SettingLookup laneLookup = lookup.forLane(name, lane);
+			SettingLookup laneLookup = new SettingLookup(lookup, name, lane);
 			refuseQueueOnlyKeys(laneLookup);
-			QueueSettings ofLane = settings(laneLookup, definition, queue.id() + "-" + name, queue.origins());
+			QueueSettings ofLane = settings(laneLookup, definition, queue.id() + "-" + name);
 			if (!laneLookup.laneThatSets(TENANT_LIMIT).isEmpty()) {
 				checkTenantLimit(laneLookup, ofLane);
 			}
-			lookup.copyLaneOrigins(laneLookup);
 			return ofLane;
 		}));
 		checkTenantLimit(lookup, resolved);
@@ -156,8 +133,7 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 	 * Resolves the settings of a queue, or of one of its lanes.
 	 * @param breakerName name of the circuit breaker; each lane has its own
 	 */
-	private QueueSettings settings(SettingLookup lookup, QueueDefinition definition, String breakerName,
-			Map<String, Origin> origins) {
+	private QueueSettings settings(SettingLookup lookup, QueueDefinition definition, String breakerName) {
 		QueueSettings.Adopted adopted = resolveRetryRule(lookup);
 		normalizeInbox(lookup);
 		normalizeReportTopic(lookup);
@@ -180,7 +156,7 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 				new OutageSettings(breakerName, values.circuitBreaker().keyHeader(), pauses, values.dlq().enabled(),
 						definition.lettersOf() != null, pauses && values.isOrdered() && values.dlq().enabled(),
 						values.circuitBreaker().reportAllSuccesses()),
-				retry(lookup, values, definition.id()), LaneSettings.NONE, origins, adopted,
+				retry(lookup, values, definition.id()), LaneSettings.NONE, lookup.origins(), adopted,
 				definition.lettersOf() != null);
 	}
 
@@ -283,7 +259,6 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 			return;
 		}
 		String key = (batch == null || batch.size() != null || isAnnotated) ? "batch.size" : "batch.linger";
-		lookup.find(key);
 		throw lookup.superfluous(key, definition.methodName() + " takes one record",
 				"Change the parameter to a List of payloads, Messages or ConsumerRecords, or remove the setting.");
 	}
@@ -343,16 +318,31 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 	private QueueSettings.Retry retry(SettingLookup lookup, QueueProperties values, String id) {
 		Retry retry = values.retry();
 		Holding holding = (values.isOrdered() && values.dlq().enabled() && lookup.adopted() == null)
-				? Holding.upTo(isSet(lookup, "retry.max-attempts"), isSet(lookup, "retry.give-up-after")) : Holding.OFF;
-		ExceptionTypes exceptions = new ExceptionResolver(lookup, this.classLoader).resolve(retry);
+				? Holding.upTo(!lookup.isBuiltIn("retry.max-attempts"), !lookup.isBuiltIn("retry.give-up-after"))
+				: Holding.OFF;
+		ExceptionTypes exceptions = new ExceptionTypes(
+				retry.outageFor().stream().map((name) -> exceptionName(lookup, "retry.outage-for", name)).toList(),
+				retry.dlqFor().stream().map((name) -> exceptionName(lookup, "retry.dlq-for", name)).toList());
 		return new QueueSettings.Retry(new FailureRule(retry.maxAttempts(), retry.giveUpAfter(), exceptions, holding),
 				new Backoff(retry.initialInterval(), retry.multiplier(), retry.maxInterval(), retry.jitter(),
 						() -> ThreadLocalRandom.current().nextDouble()),
 				sideTopic(lookup, retry.sideTopic(), id));
 	}
 
-	private static boolean isSet(SettingLookup lookup, String key) {
-		return !Origin.BUILT_IN.equals(Objects.requireNonNull(lookup.origins().get(key)).source());
+	/**
+	 * Checks that an exception class exists. Returns its name as {@code Class.getName()}
+	 * has it, because users may write a nested class with a dot instead of '$'.
+	 */
+	private String exceptionName(SettingLookup lookup, String key, String name) {
+		try {
+			Class<?> type = ClassUtils.forName(name, this.classLoader);
+			lookup.require(Throwable.class.isAssignableFrom(type), key,
+					"a list of exception classes, but '" + name + "' is not a Throwable");
+			return type.getName();
+		}
+		catch (ClassNotFoundException | LinkageError ex) {
+			throw lookup.refusal(key, "a list of exception classes, but there is no class '" + name + "'");
+		}
 	}
 
 	/** Name of the side topic, which still contains {@code {topic}}; null for none. */

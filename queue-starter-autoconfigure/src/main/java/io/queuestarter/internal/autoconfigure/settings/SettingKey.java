@@ -66,8 +66,7 @@ public record SettingKey(String name, List<RecordComponent> path) {
 		return Stream.of(type.getRecordComponents()).map(this::child).toList();
 	}
 
-	/** The key of a component of this group. */
-	SettingKey child(RecordComponent component) {
+	private SettingKey child(RecordComponent component) {
 		return new SettingKey(
 				(this.name.isEmpty() ? "" : this.name + ".") + DataObjectPropertyName.toDashedForm(component.getName()),
 				Stream.concat(this.path.stream(), Stream.of(component)).toList());

@@ -78,6 +78,9 @@ final class SettingLookup {
 
 	private final Map<String, Object> values = new HashMap<>();
 
+	/** The lookup of the queue, which is this one unless it is for a lane. */
+	private final SettingLookup queue;
+
 	/** Name of the lane, or null for the queue. */
 	private final @Nullable String lane;
 
@@ -85,37 +88,26 @@ final class SettingLookup {
 
 	SettingLookup(QueueDefinition definition, String listenerKey, KafkaQueueProperties properties,
 			Environment environment, UnaryOperator<String> expressionResolver) {
-		this(definition, listenerKey, properties, environment, expressionResolver, null, null);
-	}
-
-	private SettingLookup(QueueDefinition definition, String listenerKey, KafkaQueueProperties properties,
-			Environment environment, UnaryOperator<String> expressionResolver, @Nullable String lane,
-			@Nullable Lane laneProperties) {
-		this.lane = lane;
-		this.laneProperties = laneProperties;
 		this.definition = definition;
 		this.listenerKey = listenerKey;
 		this.properties = properties;
 		this.environment = environment;
 		this.expressionResolver = expressionResolver;
+		this.queue = this;
+		this.lane = null;
+		this.laneProperties = null;
 	}
 
-	/** Lookup for a lane, whose settings override those of the queue. */
-	SettingLookup forLane(String name, Lane ofLane) {
-		return new SettingLookup(this.definition, this.listenerKey, this.properties, this.environment,
-				this.expressionResolver, name, ofLane);
-	}
-
-	/**
-	 * Copies the origins of the values that a lane sets itself into this lookup of its
-	 * queue.
-	 */
-	void copyLaneOrigins(SettingLookup ofLane) {
-		ofLane.origins.forEach((key, origin) -> {
-			if (key.startsWith(LANES)) {
-				this.origins.put(key, origin);
-			}
-		});
+	/** Creates the lookup for a lane, whose settings override those of the queue. */
+	SettingLookup(SettingLookup queue, String lane, Lane laneProperties) {
+		this.definition = queue.definition;
+		this.listenerKey = queue.listenerKey;
+		this.properties = queue.properties;
+		this.environment = queue.environment;
+		this.expressionResolver = queue.expressionResolver;
+		this.queue = queue;
+		this.lane = lane;
+		this.laneProperties = laneProperties;
 	}
 
 	/** Replaces the displayed text of a value. */
@@ -128,14 +120,19 @@ final class SettingLookup {
 	 * @param source the origin to display for the lowered value
 	 */
 	void lowerDefault(String key, int limit, String source) {
-		if (get(key, Integer.class) > limit
-				&& Origin.BUILT_IN.equals(Objects.requireNonNull(this.origins.get(key)).source())) {
+		if (get(key, Integer.class) > limit && isBuiltIn(key)) {
 			setEffectiveValue(key, recordOrigin(key, limit, source));
 		}
 	}
 
+	/** Whether a key that was looked up has its built-in default. */
+	boolean isBuiltIn(String key) {
+		return Origin.BUILT_IN.equals(Objects.requireNonNull(this.origins.get(key)).source());
+	}
+
+	/** The origins of the queue's values, and of those that its lanes set themselves. */
 	Map<String, Origin> origins() {
-		return this.origins;
+		return this.queue.origins;
 	}
 
 	/**
@@ -217,8 +214,8 @@ final class SettingLookup {
 	/**
 	 * Returns the value of the first level that sets a key, and records its origin.
 	 * {@code dlq.topic: none} is not taken as a topic name; it sets {@code dlq.enabled}
-	 * instead. A lane's own value is also recorded under {@code lanes.named}, where
-	 * {@link #laneThatSets} finds it.
+	 * instead. A lane's own value is also recorded for the queue, under
+	 * {@code lanes.named}, where {@link #laneThatSets} finds it.
 	 */
 	private @Nullable Object firstValue(SettingKey setting, @Nullable Object builtIn) {
 		String key = setting.name();
@@ -227,7 +224,7 @@ final class SettingLookup {
 			if (value != null && !(key.equals(DLQ_TOPIC) && isNone(value))) {
 				recordOrigin(key, value, source(level, setting));
 				return (level == Level.LANE)
-						? recordOrigin(LANES + this.lane + "." + key, value, source(level, setting)) : value;
+						? this.queue.recordOrigin(LANES + this.lane + "." + key, value, source(level, setting)) : value;
 			}
 			if (key.equals(DLQ_ENABLED) && hasNoDeadLetterTopic(level)) {
 				return recordOrigin(key, false, source(level, keyOf(DLQ_TOPIC)));
@@ -242,10 +239,7 @@ final class SettingLookup {
 	 * only if no higher level sets a topic.
 	 */
 	private boolean hasNoDeadLetterTopic(Level level) {
-		SettingKey topic = keyOf(DLQ_TOPIC);
-		return isNone(valueAt(level, topic)) && (level != Level.DEFAULTS || EnumSet.range(Level.LANE, Level.ANNOTATION)
-			.stream()
-			.allMatch((higher) -> valueAt(higher, topic) == null));
+		return isNone(valueAt(level, keyOf(DLQ_TOPIC))) && (level != Level.DEFAULTS || isFromDefaults(DLQ_TOPIC));
 	}
 
 	/**
@@ -376,7 +370,7 @@ final class SettingLookup {
 	 */
 	String laneThatSets(String prefix) {
 		return (this.lane != null
-				&& this.origins.keySet().stream().anyMatch((key) -> key.startsWith(LANES + this.lane + "." + prefix)))
+				&& origins().keySet().stream().anyMatch((key) -> key.startsWith(LANES + this.lane + "." + prefix)))
 						? this.lane : "";
 	}
 
@@ -389,9 +383,7 @@ final class SettingLookup {
 
 	/** Whether a text is set for the queue itself, and is not empty. */
 	boolean queueHas(String key) {
-		SettingLookup ofQueue = new SettingLookup(this.definition, this.listenerKey, this.properties, this.environment,
-				this.expressionResolver);
-		return ofQueue.find(key) instanceof String text && !text.isEmpty();
+		return this.queue.find(key) instanceof String text && !text.isEmpty();
 	}
 
 	boolean isOfLane() {
@@ -407,13 +399,23 @@ final class SettingLookup {
 
 	/** Exception for an invalid value, or for a missing one. */
 	QueueConfigurationException refusal(String key, String expected) {
-		boolean ofLane = this.lane != null && this.origins.containsKey(LANES + this.lane + "." + key);
+		boolean ofLane = this.lane != null && origins().containsKey(LANES + this.lane + "." + key);
 		return new QueueConfigurationException(describeValue(key) + "; it must be " + expected + ".",
 				"Set " + (ofLane ? lanePropertyName(key) : queuePropertyName(key)) + " to a valid value.");
 	}
 
+	/** Rejects the first of these keys that is set under the queue's id. */
+	void refuseUnderId(List<String> keys, String reason, String action) {
+		for (String key : keys) {
+			if (isUnderId(key)) {
+				throw superfluous(key, reason, action);
+			}
+		}
+	}
+
 	/** Exception for a setting that has no effect in this configuration. */
 	QueueConfigurationException superfluous(String key, String reason, String action) {
+		find(key);
 		return new QueueConfigurationException(describeValue(key) + ", but " + reason + ".", action);
 	}
 
