@@ -3,7 +3,6 @@ package io.queuestarter.internal.autoconfigure.settings;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
@@ -11,7 +10,6 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 import org.jspecify.annotations.Nullable;
-import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.bind.BindException;
 import org.springframework.boot.context.properties.bind.BindHandler;
 import org.springframework.boot.context.properties.bind.Bindable;
@@ -53,12 +51,10 @@ public final class ConfigurationReload {
 		this.variables = new EnvironmentVariables(environment);
 		BindHandler handler = new NoUnboundElementsBindHandler(new IgnoreTopLevelConverterNotFoundBindHandler(),
 				new UnboundElementsSourceFilter());
-		for (ConfigurationPropertiesBindHandlerAdvisor advisor : List.of(this.variables, new LenientValueBinding())) {
-			handler = advisor.apply(handler);
-		}
 		try {
 			this.properties = Binder.get(environment)
-				.bindOrCreate("kafka-queue", Bindable.of(KafkaQueueProperties.class), handler);
+				.bindOrCreate("kafka-queue", Bindable.of(KafkaQueueProperties.class),
+						new LenientValueBinding().apply(this.variables.apply(handler)));
 		}
 		catch (BindException ex) {
 			throw explain(ex);

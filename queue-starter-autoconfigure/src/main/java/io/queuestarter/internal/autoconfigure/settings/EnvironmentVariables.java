@@ -163,12 +163,11 @@ public final class EnvironmentVariables implements ConfigurationPropertiesBindHa
 	 * variables.
 	 */
 	private static List<ConfigurationPropertyName> keysOfOtherSources(MutablePropertySources sources) {
-		ConfigurationPropertyName prefix = ConfigurationPropertyName.of(VariableNames.PREFIX);
 		List<ConfigurationPropertyName> otherKeys = new ArrayList<>();
 		for (PropertySource<?> source : sources) {
 			if (!(source instanceof SystemEnvironmentPropertySource) && !source.getName().startsWith(SOURCE)
 					&& ConfigurationPropertySource.from(source) instanceof IterableConfigurationPropertySource names) {
-				names.stream().filter(prefix::isAncestorOf).forEach(otherKeys::add);
+				names.stream().filter(VariableNames.ROOT::isAncestorOf).forEach(otherKeys::add);
 			}
 		}
 		return otherKeys;

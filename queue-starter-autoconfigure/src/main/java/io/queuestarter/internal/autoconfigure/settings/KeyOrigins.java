@@ -15,8 +15,6 @@ import io.queuestarter.internal.base.names.Names;
  */
 public final class KeyOrigins {
 
-	private static final ConfigurationPropertyName PREFIX = ConfigurationPropertyName.of(VariableNames.PREFIX);
-
 	private KeyOrigins() {
 	}
 
@@ -41,7 +39,7 @@ public final class KeyOrigins {
 				// A list or map has no origin itself, so take that of an element. Also
 				// accept other spellings of the queue's id.
 				property = names.stream()
-					.filter((other) -> name.isAncestorOf(other) || (PREFIX.isAncestorOf(other)
+					.filter((other) -> name.isAncestorOf(other) || (VariableNames.ROOT.isAncestorOf(other)
 							&& Names.fold(other.toString()).equals(Names.fold(name.toString()))))
 					.findFirst()
 					.map(source::getConfigurationProperty)

@@ -25,8 +25,7 @@ import io.queuestarter.setting.QueueProperties;
  * Hooks into Spring Boot's binding of the {@code kafka-queue} properties, to handle
  * values as people write them.
  * <ul>
- * <li>It checks durations and sizes for {@link MissingUnits}, and all
- * {@link WrittenNumbers}.</li>
+ * <li>It checks all {@link WrittenNumbers}, and their units.</li>
  * <li>It accepts units such as {@code 5 min} and {@code 10mb}.</li>
  * <li>It accepts {@code dlq: name} for {@code dlq.topic: name}.</li>
  * <li>It removes quotes around a list and its elements.</li>
@@ -36,9 +35,7 @@ import io.queuestarter.setting.QueueProperties;
  */
 public final class LenientValueBinding implements ConfigurationPropertiesBindHandlerAdvisor {
 
-	private static final ConfigurationPropertyName PREFIX = ConfigurationPropertyName.of("kafka-queue");
-
-	private static final ConfigurationPropertyName PRESET = PREFIX.append("preset");
+	private static final ConfigurationPropertyName PRESET = VariableNames.ROOT.append("preset");
 
 	/**
 	 * The values of {@code 2027b} are the built-in ones. An application that has chosen
@@ -72,23 +69,17 @@ public final class LenientValueBinding implements ConfigurationPropertiesBindHan
 			@Override
 			public @Nullable Object onSuccess(ConfigurationPropertyName name, Bindable<?> target, BindContext context,
 					Object result) {
-				ConfigurationProperty property = context.getConfigurationProperty();
-				if (PREFIX.isAncestorOf(name) && property != null && property.getName().equals(name)) {
-					if (property.getValue() instanceof Number number) {
-						numbers.check(property, number, target.getType().toClass());
+				ConfigurationProperty property = ourProperty(name, context);
+				if (property != null) {
+					numbers.check(property, target.getType().toClass());
+					if (result instanceof Duration || result instanceof DataSize) {
+						WrittenNumbers.checkUnit(name + " (" + property.getOrigin() + ")", text(name, context), result);
 					}
-					else if (property.getValue() instanceof Boolean) {
-						numbers.checkBoolean(property);
+					if (name.equals(PRESET)) {
+						refuseOtherDefaults(Quotes.strip(result.toString()), property);
 					}
 				}
-				if (PREFIX.isAncestorOf(name) && property != null
-						&& (result instanceof Duration || result instanceof DataSize)) {
-					MissingUnits.check(name + " (" + property.getOrigin() + ")", text(name, context), result);
-				}
-				if (name.equals(PRESET) && property != null) {
-					refuseOtherDefaults(Quotes.strip(result.toString()), property);
-				}
-				if (PREFIX.isAncestorOf(name) && result instanceof List<?> list
+				if (VariableNames.ROOT.isAncestorOf(name) && result instanceof List<?> list
 						&& list.stream().allMatch(String.class::isInstance)) {
 					return super.onSuccess(name, target, context,
 							Quotes.stripEach(list.stream().map(String.class::cast).toList()));
@@ -105,16 +96,14 @@ public final class LenientValueBinding implements ConfigurationPropertiesBindHan
 				Class<?> type = target.getType().toClass();
 				boolean hasLenientForm = type == Duration.class || type == DataSize.class
 						|| type == QueueProperties.Dlq.class;
-				Object value = (hasLenientForm && PREFIX.isAncestorOf(name)) ? parseLeniently(text(name, context), type)
-						: null;
+				Object value = (hasLenientForm && VariableNames.ROOT.isAncestorOf(name))
+						? parseLeniently(text(name, context), type) : null;
 				if (value != null) {
 					return onSuccess(name, target, context, value);
 				}
-				ConfigurationProperty property = context.getConfigurationProperty();
-				if (PREFIX.isAncestorOf(name) && property != null && property.getName().equals(name)) {
-					if (property.getValue() instanceof Number number) {
-						numbers.check(property, number, type);
-					}
+				ConfigurationProperty property = ourProperty(name, context);
+				if (property != null) {
+					numbers.check(property, type);
 					WrittenNumbers.explain(property, text(name, context), type);
 				}
 				return super.onFailure(name, target, context, error);
@@ -123,9 +112,7 @@ public final class LenientValueBinding implements ConfigurationPropertiesBindHan
 			@Override
 			public void onFinish(ConfigurationPropertyName name, Bindable<?> target, BindContext context,
 					@Nullable Object result) throws Exception {
-				ConfigurationProperty property = context.getConfigurationProperty();
-				if (result == null && PREFIX.isAncestorOf(name) && property != null
-						&& property.getName().equals(name)) {
+				if (result == null && ourProperty(name, context) != null) {
 					// Mark a key with an empty value as bound, or Spring Boot would
 					// report it as unknown.
 					super.onSuccess(name, target, context, "");
@@ -134,6 +121,13 @@ public final class LenientValueBinding implements ConfigurationPropertiesBindHan
 			}
 
 		};
+	}
+
+	/** The property that gives one of our keys its value; null for any other name. */
+	private static @Nullable ConfigurationProperty ourProperty(ConfigurationPropertyName name, BindContext context) {
+		ConfigurationProperty property = context.getConfigurationProperty();
+		return (VariableNames.ROOT.isAncestorOf(name) && property != null && property.getName().equals(name)) ? property
+				: null;
 	}
 
 	/**

@@ -45,8 +45,6 @@ import io.queuestarter.setting.QueueProperties.Lane;
  */
 final class SettingLookup {
 
-	private static final ConfigurationPropertyName PREFIX = ConfigurationPropertyName.of("kafka-queue");
-
 	static final String SHUTDOWN_PHASE = "spring.lifecycle.timeout-per-shutdown-phase";
 
 	private static final String LANES = "lanes.named.";
@@ -301,7 +299,8 @@ final class SettingLookup {
 					: (letters() != null) ? "@QueueDeadLetterListener on " + this.definition.methodName()
 							: (this.definition.settings() != null) ? this.definition.methodName()
 									: describeAttribute(setting.definition().attribute());
-			case DEFAULTS -> KeyOrigins.of(PREFIX.append("defaults").append(setting.name()), this.environment);
+			case DEFAULTS ->
+				KeyOrigins.of(VariableNames.ROOT.append("defaults").append(setting.name()), this.environment);
 		};
 	}
 
@@ -314,7 +313,7 @@ final class SettingLookup {
 		try {
 			Object value = setting.parse(text);
 			if (!isOfLane()) {
-				MissingUnits.check(describeAttribute(attribute), text, value);
+				WrittenNumbers.checkUnit(describeAttribute(attribute), text, value);
 			}
 			return value;
 		}
@@ -350,7 +349,7 @@ final class SettingLookup {
 				+ (ConfigurationPropertyName.isValid(this.lane) ? "." + this.lane : "[" + this.lane + "]") + "." + key;
 		QueueProperties own = queueProperties();
 		boolean isOwn = own != null && own.lanes() != null && own.lanes().named() != null;
-		return isOwn ? queuePropertyName(name) : PREFIX.append("defaults").append(name);
+		return isOwn ? queuePropertyName(name) : VariableNames.ROOT.append("defaults").append(name);
 	}
 
 	/** The queue's own properties, or null. */
@@ -361,7 +360,7 @@ final class SettingLookup {
 	private ConfigurationPropertyName queuePropertyName(String key) {
 		String id = this.listenerKey;
 		boolean plain = !id.contains(".") && ConfigurationPropertyName.isValid(id);
-		return PREFIX.append("listeners").append(plain ? id : "[" + id + "]").append(key);
+		return VariableNames.ROOT.append("listeners").append(plain ? id : "[" + id + "]").append(key);
 	}
 
 	/**

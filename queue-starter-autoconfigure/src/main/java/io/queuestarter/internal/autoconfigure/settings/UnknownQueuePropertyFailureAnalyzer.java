@@ -28,8 +28,6 @@ public final class UnknownQueuePropertyFailureAnalyzer
 	/** A key of a lane. */
 	private static final Pattern LANE = Pattern.compile("lanes\\.named\\.(?:\\[[^]]*]|[^.]+)\\.(.+)");
 
-	private static final ConfigurationPropertyName PREFIX = ConfigurationPropertyName.of("kafka-queue");
-
 	/**
 	 * Also covers a setting in the place of a queue's id or a lane's name, which Spring
 	 * Boot fails to convert.
@@ -53,7 +51,7 @@ public final class UnknownQueuePropertyFailureAnalyzer
 	@Override
 	protected @Nullable FailureAnalysis analyze(Throwable rootFailure, UnboundConfigurationPropertiesException cause) {
 		for (ConfigurationProperty property : cause.getUnboundProperties()) {
-			if (PREFIX.isAncestorOf(property.getName())) {
+			if (VariableNames.ROOT.isAncestorOf(property.getName())) {
 				return analyze(property, cause);
 			}
 		}

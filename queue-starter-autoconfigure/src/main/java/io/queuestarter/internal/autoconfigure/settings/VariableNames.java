@@ -37,7 +37,7 @@ record VariableNames(Collection<ConfigurationPropertyName> keysOfOtherSources, M
 
 	static final String PREFIX = "kafka-queue";
 
-	private static final ConfigurationPropertyName ROOT = ConfigurationPropertyName.of(PREFIX);
+	static final ConfigurationPropertyName ROOT = ConfigurationPropertyName.of(PREFIX);
 
 	/** Whether binding takes a key for ours, or for our whole block. */
 	static boolean hasPrefix(String key) {
@@ -112,11 +112,7 @@ record VariableNames(Collection<ConfigurationPropertyName> keysOfOtherSources, M
 			}
 		}
 		// LenientValueBinding takes a value of 'dlq' for the name of the topic.
-		return (type != KafkaQueueProperties.class) ? matchPlain(parent, "dlq", words)
-				: matchPlain(parent, "defaults.dlq", words);
-	}
-
-	private static @Nullable Match matchPlain(Match parent, String name, List<String> words) {
+		String name = (type != KafkaQueueProperties.class) ? "dlq" : "defaults.dlq";
 		return List.of().equals(after(name, words)) ? parent.child("." + name) : null;
 	}
 

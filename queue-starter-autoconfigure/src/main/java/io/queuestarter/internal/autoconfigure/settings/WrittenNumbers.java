@@ -46,10 +46,23 @@ final class WrittenNumbers {
 	private final Map<Resource, List<String>> files = new HashMap<>();
 
 	/**
-	 * Checks a value that YAML or JSON has read as a number.
+	 * Checks a value if YAML or JSON has read it as a number or a boolean.
 	 * @param type the type of its setting
 	 */
-	void check(ConfigurationProperty property, Number number, Class<?> type) {
+	void check(ConfigurationProperty property, Class<?> type) {
+		if (property.getValue() instanceof Number number) {
+			checkNumber(property, number, type);
+		}
+		else if (property.getValue() instanceof Boolean
+				&& HEADER_VALUE.matcher(property.getName().toString()).matches()) {
+			String word = writtenAt(property.getOrigin(), BOOLEAN_WORD);
+			if (word != null) {
+				throw changedText(property, word);
+			}
+		}
+	}
+
+	private void checkNumber(ConfigurationProperty property, Number number, Class<?> type) {
 		String written = writtenAt(property.getOrigin(), NUMBER);
 		String text = (written != null) ? written : number.toString();
 		if ((type == String.class || Iterable.class.isAssignableFrom(type)) && !text.equals(number.toString())) {
@@ -70,12 +83,20 @@ final class WrittenNumbers {
 		}
 	}
 
-	/** Checks a value that YAML or JSON has read as a boolean. */
-	void checkBoolean(ConfigurationProperty property) {
-		String word = HEADER_VALUE.matcher(property.getName().toString()).matches()
-				? writtenAt(property.getOrigin(), BOOLEAN_WORD) : null;
-		if (word != null) {
-			throw changedText(property, word);
+	/**
+	 * Refuses a duration without a unit, and warns of such a size. Spring Boot reads them
+	 * as milliseconds and bytes, which is rarely what was meant. The number 0 needs none.
+	 * @param text the value as it is written
+	 */
+	static void checkUnit(String location, String text, Object value) {
+		boolean lacksUnit = text.matches("\\+?0*[1-9]\\d*");
+		if (lacksUnit && value instanceof Duration) {
+			throw new QueueConfigurationException(location + " is " + text + " without a unit.",
+					"Add ms, s, m, h or d, as in " + text + "ms or " + text + "s.");
+		}
+		if (lacksUnit && value instanceof DataSize size) {
+			LOGGER.warn("{} is {} without a unit, and is read as {} bytes; add B, KB or MB", location, text,
+					size.toBytes());
 		}
 	}
 

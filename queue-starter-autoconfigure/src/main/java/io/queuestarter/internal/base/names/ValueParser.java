@@ -1,10 +1,16 @@
 package io.queuestarter.internal.base.names;
 
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 import org.springframework.boot.convert.ApplicationConversionService;
 import org.springframework.core.convert.ConversionException;
+import org.springframework.util.unit.DataSize;
 
 /**
  * Parses durations, sizes and numbers, including spellings such as {@code 5 mins} or
@@ -13,13 +19,21 @@ import org.springframework.core.convert.ConversionException;
  */
 public final class ValueParser {
 
+	/** A number, whose thousands may be set apart by spaces, and its unit. */
+	private static final Pattern QUANTITY = Pattern.compile("(\\+?\\d+(?: \\d{3}){0,5}) *([a-z]+)");
+
+	/** Maps a regular expression for the spellings of a unit to Spring Boot's suffix. */
+	private static final Map<String, String> TIME_UNITS = Map.of("ns", "ns", "us", "us",
+			"ms|msecs?|millis|milliseconds?", "ms", "s|secs?|seconds?", "s", "m|mins?|minutes?", "m", "h|hrs?|hours?",
+			"h", "d|days?", "d");
+
 	private ValueParser() {
 	}
 
 	/** Reads a text, or throws a {@link ConversionException}. */
 	public static <T> T parse(String text, Class<T> type) {
-		return Objects.requireNonNull(
-				ApplicationConversionService.getSharedInstance().convert(Units.standardize(text, type), type));
+		return Objects
+			.requireNonNull(ApplicationConversionService.getSharedInstance().convert(standardize(text, type), type));
 	}
 
 	/**
@@ -33,6 +47,25 @@ public final class ValueParser {
 		catch (ConversionException ex) {
 			return Optional.empty();
 		}
+	}
+
+	/** Rewrites a duration or size in Spring Boot's form. Other text stays as it is. */
+	private static String standardize(String text, Class<?> type) {
+		Matcher quantity = QUANTITY.matcher(text.toLowerCase(Locale.ROOT));
+		if (!quantity.matches()) {
+			return text;
+		}
+		String number = quantity.group(1).replace(" ", "");
+		String unit = quantity.group(2);
+		if (type == DataSize.class && unit.matches("[kmg](i?b|i)?")) {
+			return number + Character.toUpperCase(unit.charAt(0)) + "B";
+		}
+		return TIME_UNITS.entrySet()
+			.stream()
+			.filter((names) -> type == Duration.class && unit.matches(names.getKey()))
+			.map((names) -> number + names.getValue())
+			.findFirst()
+			.orElse(text);
 	}
 
 }
