@@ -38,13 +38,14 @@ import io.queuestarter.QueuePayloadMask;
 import io.queuestarter.QueueRegistry;
 import io.queuestarter.internal.autoconfigure.beans.ApplicationLookup;
 import io.queuestarter.internal.autoconfigure.condition.ConditionalOnSwitch;
-import io.queuestarter.internal.autoconfigure.pool.MainPool;
+import io.queuestarter.internal.autoconfigure.pool.DataSourcePools;
 import io.queuestarter.internal.autoconfigure.registry.CodeQueues;
 import io.queuestarter.internal.autoconfigure.security.Roles;
 import io.queuestarter.internal.autoconfigure.settings.EnvironmentVariables;
 import io.queuestarter.internal.autoconfigure.settings.KeyOrigins;
 import io.queuestarter.internal.autoconfigure.settings.LenientValueBinding;
 import io.queuestarter.internal.autoconfigure.settings.QueueSettingsResolver;
+import io.queuestarter.internal.autoconfigure.settings.UnknownQueues;
 import io.queuestarter.internal.autoconfigure.settings.WrongKeys;
 import io.queuestarter.internal.autoconfigure.startup.EagerQueueListeners;
 import io.queuestarter.internal.autoconfigure.startup.QueuePropertiesCheck;
@@ -161,10 +162,11 @@ public final class KafkaQueueAutoConfiguration {
 	@Bean
 	@ConditionalOnMissingBean
 	QueueSettingsSource queueStarterSettingsSource(KafkaQueueProperties properties, Environment environment,
-			ConfigurableListableBeanFactory beanFactory, ObjectProvider<MainPool> pools, QueueDefinitions definitions,
-			Expressions expressions) {
+			ConfigurableListableBeanFactory beanFactory, ObjectProvider<DataSourcePools> pools,
+			QueueDefinitions definitions, Expressions expressions) {
+		DataSourcePools found = pools.getIfAvailable();
 		return new QueueSettingsResolver(properties, environment, expressions, beanFactory.getBeanClassLoader(),
-				pools.getIfAvailable(() -> () -> Integer.MAX_VALUE)::size, definitions::ids);
+				() -> (found != null) ? found.size() : Integer.MAX_VALUE, definitions::ids);
 	}
 
 	@Bean
@@ -238,7 +240,7 @@ public final class KafkaQueueAutoConfiguration {
 	ListenerAdoption queueStarterAdoption(KafkaQueueProperties properties, Environment environment,
 			QueueDefinitions definitions, ApplicationContext context) {
 		return new ListenerAdoption(new AdoptedIds(properties.adopt(), KeyOrigins.of("kafka-queue.adopt", environment),
-				properties.listenerKeys()), definitions, context);
+				properties.listeners().keySet()), definitions, context);
 	}
 
 	@Bean
@@ -343,13 +345,15 @@ public final class KafkaQueueAutoConfiguration {
 
 	@Bean
 	QueuePropertiesCheck queueStarterPropertiesCheck(QueueDefinitions definitions, KafkaQueueProperties properties,
-			Environment environment, ListableBeanFactory beans, EnvironmentVariables variables, WrongKeys wrongKeys) {
-		return new QueuePropertiesCheck(definitions, properties, environment, beans, variables, wrongKeys);
+			Environment environment, ConfigurableListableBeanFactory beans, EnvironmentVariables variables,
+			WrongKeys wrongKeys) {
+		return new QueuePropertiesCheck(definitions, environment, beans, wrongKeys,
+				new UnknownQueues(properties, variables, environment));
 	}
 
 	@Bean
 	StartupWarnings queueStarterStartupWarnings(QueueDefinitions definitions, ConfigurableEnvironment environment,
-			ListableBeanFactory beans) {
+			ConfigurableListableBeanFactory beans) {
 		return new StartupWarnings(definitions, environment, beans);
 	}
 

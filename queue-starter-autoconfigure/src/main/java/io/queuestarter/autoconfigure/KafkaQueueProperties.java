@@ -44,24 +44,14 @@ import io.queuestarter.setting.QueueProperties;
 @ConfigurationProperties(prefix = "kafka-queue", ignoreUnknownFields = false)
 public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @Nullable String preset,
 		@DefaultValue List<String> adopt, @NestedConfigurationProperty @Nullable QueueProperties defaults,
-		@Nullable Map<String, QueueProperties> listeners, @DefaultValue Doctor doctor, @DefaultValue Dlq dlq,
+		@DefaultValue Map<String, QueueProperties> listeners, @DefaultValue Doctor doctor, @DefaultValue Dlq dlq,
 		@DefaultValue Inbox inbox, @DefaultValue Outbox outbox, @DefaultValue Send send, @DefaultValue Metrics metrics,
 		@DefaultValue Mdc mdc, @DefaultValue Propagation propagation, @DefaultValue Security security,
 		@DefaultValue Compatibility compatibility) {
 
-	public @Nullable QueueProperties listener(String id) {
-		return (this.listeners != null) ? this.listeners.get(id) : null;
-	}
-
-	public Set<String> listenerKeys() {
-		return (this.listeners != null) ? this.listeners.keySet() : Set.of();
-	}
-
 	/** Whether any queue has lanes. */
 	boolean hasLanes() {
-		return Stream
-			.concat(Stream.ofNullable(this.defaults),
-					Stream.ofNullable(this.listeners).flatMap((queues) -> queues.values().stream()))
+		return Stream.concat(Stream.ofNullable(this.defaults), this.listeners.values().stream())
 			.map(QueueProperties::lanes)
 			.anyMatch((lanes) -> lanes != null && lanes.header() != null);
 	}

@@ -107,17 +107,14 @@ public final class QueueInboxAutoConfiguration {
 	 * its target is compared, too.
 	 */
 	static boolean isFor(DataSource database, PlatformTransactionManager manager) {
-		if (!PropertyAccessorFactory.forBeanPropertyAccess(manager).isReadableProperty("dataSource")) {
+		BeanWrapper ofManager = PropertyAccessorFactory.forBeanPropertyAccess(manager);
+		if (!ofManager.isReadableProperty("dataSource")) {
 			return manager instanceof JtaTransactionManager;
 		}
-		Object own = databaseOf(manager);
+		Object own = ofManager.getPropertyValue("dataSource");
 		BeanWrapper properties = PropertyAccessorFactory.forBeanPropertyAccess(database);
 		return database.equals(own) || (own != null && properties.isReadableProperty("targetDataSource")
 				&& own.equals(properties.getPropertyValue("targetDataSource")));
-	}
-
-	private static @Nullable Object databaseOf(PlatformTransactionManager manager) {
-		return PropertyAccessorFactory.forBeanPropertyAccess(manager).getPropertyValue("dataSource");
 	}
 
 	/**

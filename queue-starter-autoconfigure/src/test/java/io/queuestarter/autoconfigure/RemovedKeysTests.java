@@ -94,7 +94,7 @@ class RemovedKeysTests {
 				"kafka-queue.adopt[0]", "a", "kafka-queue.defaults.dlq", "graves", "kafka-queue.defaults.timeout", "")))
 			.run((context) -> {
 				KafkaQueueProperties properties = context.getBean(KafkaQueueProperties.class);
-				assertThat(properties.listener("a.b").dispatch().maxInFlight()).isEqualTo(4);
+				assertThat(properties.listeners().get("a.b").dispatch().maxInFlight()).isEqualTo(4);
 				assertThat(properties.defaults().dlq().topic()).isEqualTo("graves");
 			});
 	}

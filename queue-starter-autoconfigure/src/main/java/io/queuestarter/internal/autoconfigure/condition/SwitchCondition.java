@@ -1,11 +1,11 @@
 package io.queuestarter.internal.autoconfigure.condition;
 
-import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.stream.StreamSupport;
 
 import org.springframework.boot.autoconfigure.condition.ConditionEvaluationReport;
+import org.springframework.boot.autoconfigure.condition.ConditionEvaluationReport.ConditionAndOutcome;
+import org.springframework.boot.autoconfigure.condition.ConditionEvaluationReport.ConditionAndOutcomes;
 import org.springframework.boot.autoconfigure.condition.ConditionOutcome;
 import org.springframework.boot.autoconfigure.condition.SpringBootCondition;
 import org.springframework.context.annotation.ConditionContext;
@@ -13,7 +13,9 @@ import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
+import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.internal.autoconfigure.settings.EnvironmentVariables;
+import io.queuestarter.internal.autoconfigure.settings.KeyOrigins;
 
 /**
  * Evaluates {@link ConditionalOnSwitch}: it matches if a property has any value that
@@ -49,23 +51,22 @@ public final class SwitchCondition extends SpringBootCondition {
 	}
 
 	/**
-	 * The switches that got another value after their conditions had been evaluated.
+	 * Refuses a switch that got another value after its condition had been evaluated.
 	 * @param report has the values that the conditions saw
 	 * @param environment has the present values
-	 * @return the keys of those switches
 	 */
-	public static List<String> changedSince(ConditionEvaluationReport report, Environment environment) {
-		return report.getConditionAndOutcomesBySource()
-			.values()
-			.stream()
-			.flatMap((outcomes) -> StreamSupport.stream(outcomes.spliterator(), false))
-			.map(ConditionEvaluationReport.ConditionAndOutcome::getOutcome)
-			.filter(Outcome.class::isInstance)
-			.map(Outcome.class::cast)
-			.distinct()
-			.filter((outcome) -> isOn(environment, outcome.name, outcome.isMatch()) != outcome.isMatch())
-			.map((outcome) -> outcome.name)
-			.toList();
+	public static void refuseLateChanges(ConditionEvaluationReport report, Environment environment) {
+		for (ConditionAndOutcomes outcomes : report.getConditionAndOutcomesBySource().values()) {
+			for (ConditionAndOutcome each : outcomes) {
+				if (each.getOutcome() instanceof Outcome seen
+						&& isOn(environment, seen.name, seen.isMatch()) != seen.isMatch()) {
+					throw new QueueConfigurationException(
+							KeyOrigins.of(seen.name, environment) + " is '" + environment.getProperty(seen.name)
+									+ "', but it is set too late, because Spring has already chosen its beans.",
+							"Set it in a configuration file or an environment variable.");
+				}
+			}
+		}
 	}
 
 	private static final class Outcome extends ConditionOutcome {

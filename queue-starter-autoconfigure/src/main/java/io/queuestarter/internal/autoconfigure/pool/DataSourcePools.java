@@ -39,7 +39,7 @@ import io.queuestarter.internal.engine.handler.pool.ConnectionPool;
  * up each time, because a data source may route by tenant, and pools may be resized or
  * replaced. <em>Thread-safe.</em>
  */
-public final class DataSourcePools implements MainPool {
+public final class DataSourcePools {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(DataSourcePools.class);
 
@@ -75,10 +75,10 @@ public final class DataSourcePools implements MainPool {
 	}
 
 	/**
-	 * Asks only the providers, so that the default slots of a queue depend on nothing
-	 * else.
+	 * The size of the primary data source's pool. Asks only the providers, so that the
+	 * default slots of a queue depend on nothing else.
+	 * @return its connections, or {@link Integer#MAX_VALUE} if they are unknown
 	 */
-	@Override
 	public int size() {
 		return this.main.obtain()
 			.map((database) -> this.provider.obtain().getDataSourcePoolMetadata(database))

@@ -29,10 +29,9 @@ import io.queuestarter.internal.spring.registry.TypedMethod;
  * synthetic annotation, so that it can be built like any other queue.
  *
  * @param handler has the method of the definition
- * @param settings the settings as the application has written them
  */
-record CodeQueue(QueueDefinition definition, Map<String, String> consumerProperties, Object handler,
-		Map<String, Object> settings) implements QueueRecipe {
+record CodeQueue(QueueDefinition definition, Map<String, String> consumerProperties,
+		Object handler) implements QueueRecipe {
 
 	/** Web servers refuse or drop these characters in a path. */
 	private static final Pattern NOT_IN_PATH = Pattern.compile("[/\\\\;%\\p{Cntrl}]");
@@ -58,7 +57,7 @@ record CodeQueue(QueueDefinition definition, Map<String, String> consumerPropert
 		return new CodeQueue(
 				new QueueDefinition(id, annotation, List.of(method.method()), null, null, null, null,
 						ConfigurationReload.bindQueue(id, chosen.settings)),
-				chosen.consumerProperties, method.implementWith(handler), chosen.settings);
+				chosen.consumerProperties, method.implementWith(handler));
 	}
 
 	private static void require(boolean isValid, String problem, String cure) {

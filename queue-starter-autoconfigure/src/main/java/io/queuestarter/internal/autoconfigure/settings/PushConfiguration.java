@@ -61,7 +61,7 @@ public record PushConfiguration(KafkaQueueProperties properties, Environment env
 					"Set the lanes of a push queue in kafka-queue.listeners.<id>.lanes.named.");
 		});
 		Map<String, QueueDefinition> definitions = new TreeMap<>();
-		for (String id : this.properties.listenerKeys()) {
+		for (String id : this.properties.listeners().keySet()) {
 			Push push = queue(id).push();
 			if (push != null && !isOfAnotherService(id)) {
 				require(id, "topics", push.topics() != null && !push.topics().isEmpty());
@@ -90,7 +90,7 @@ public record PushConfiguration(KafkaQueueProperties properties, Environment env
 	 * @param ids the ids of all queues
 	 */
 	public void refusePushOfMethods(Collection<String> ids) {
-		for (String id : this.properties.listenerKeys()) {
+		for (String id : this.properties.listeners().keySet()) {
 			if (queue(id).push() != null && ids.stream().map(Names::fold).anyMatch(Names.fold(id)::equals)) {
 				require(id, "topics", push(id).topics() != null);
 			}
@@ -106,7 +106,7 @@ public record PushConfiguration(KafkaQueueProperties properties, Environment env
 	}
 
 	private QueueProperties queue(String id) {
-		return Objects.requireNonNull(this.properties.listener(id));
+		return Objects.requireNonNull(this.properties.listeners().get(id));
 	}
 
 	public Push push(String id) {

@@ -16,7 +16,6 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-
 import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
@@ -79,7 +78,7 @@ public record QueueSettingsResolver(KafkaQueueProperties properties, Environment
 
 	@Override
 	public QueueSettings settingsOf(QueueDefinition definition) {
-		String entry = Names.keyOf(definition.id(), this.properties.listenerKeys(), this.ids.get())
+		String entry = Names.keyOf(definition.id(), this.properties.listeners().keySet(), this.ids.get())
 			.orElse(definition.id());
 		SettingLookup lookup = new SettingLookup(definition, entry, this.properties, this.environment,
 				this.expressionResolver);

@@ -354,7 +354,7 @@ final class SettingLookup {
 
 	/** The queue's own properties, or null. */
 	@Nullable QueueProperties queueProperties() {
-		return this.properties.listener(this.listenerKey);
+		return this.properties.listeners().get(this.listenerKey);
 	}
 
 	private ConfigurationPropertyName queuePropertyName(String key) {

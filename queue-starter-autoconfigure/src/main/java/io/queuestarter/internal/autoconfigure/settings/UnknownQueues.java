@@ -29,7 +29,7 @@ public record UnknownQueues(KafkaQueueProperties properties, EnvironmentVariable
 
 	public void refuse(Collection<String> ids) {
 		Set<String> known = new TreeSet<>(ids);
-		for (String key : this.properties.listenerKeys()) {
+		for (String key : this.properties.listeners().keySet()) {
 			if (known.contains(key)) {
 				continue;
 			}
@@ -46,7 +46,7 @@ public record UnknownQueues(KafkaQueueProperties properties, EnvironmentVariable
 	 * spelling of the key in use counts, too.
 	 */
 	private boolean configures(String key, String id, Set<String> known) {
-		return Names.keyOf(id, this.properties.listenerKeys(), known)
+		return Names.keyOf(id, this.properties.listeners().keySet(), known)
 			.filter((used) -> used.equals(key)
 					|| ((used + key).matches("[\\w-]+") && Names.fold(used).equals(Names.fold(key))))
 			.isPresent();

@@ -12,16 +12,8 @@ import io.queuestarter.internal.spring.listener.container.ApplicationReadiness;
  * announces that after all runners and all listeners of {@code ApplicationReadyEvent}
  * have returned.
  */
-public final class ReadinessListener implements ApplicationListener<AvailabilityChangeEvent<ReadinessState>> {
-
-	private final ApplicationContext context;
-
-	private final ApplicationReadiness readiness;
-
-	public ReadinessListener(ApplicationContext context, ApplicationReadiness readiness) {
-		this.context = context;
-		this.readiness = readiness;
-	}
+public record ReadinessListener(ApplicationContext context,
+		ApplicationReadiness readiness) implements ApplicationListener<AvailabilityChangeEvent<ReadinessState>> {
 
 	/**
 	 * Whether a context will announce that it is ready. Only {@code SpringApplication}

@@ -7,7 +7,6 @@ import java.util.TreeSet;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.context.properties.bind.Bindable;
@@ -28,7 +27,7 @@ import io.queuestarter.internal.spring.push.PushHandler;
  * @param beans its beans
  */
 public record StartupWarnings(QueueDefinitions definitions, ConfigurableEnvironment environment,
-		ListableBeanFactory beans) implements SmartInitializingSingleton {
+		ConfigurableListableBeanFactory beans) implements SmartInitializingSingleton {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(StartupWarnings.class);
 
@@ -47,9 +46,7 @@ public record StartupWarnings(QueueDefinitions definitions, ConfigurableEnvironm
 				.filter((queue) -> queue.methods().get(0).getDeclaringClass() != PushHandler.class)
 				.toList();
 			new IgnoredFactorySettings(this.beans).warn(annotated);
-			if (this.beans instanceof ConfigurableListableBeanFactory factory) {
-				new PayloadMapperNotice(factory).log(annotated);
-			}
+			new PayloadMapperNotice(this.beans).log(annotated);
 		}
 		InvisibleCharacters.inKeys(this.environment)
 			.ifPresent((problem) -> LOGGER.warn("{} {}", problem, InvisibleCharacters.FIX));
