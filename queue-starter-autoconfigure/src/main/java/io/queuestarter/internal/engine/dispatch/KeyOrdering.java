@@ -115,20 +115,14 @@ final class KeyOrdering<T> {
 	 */
 	@Nullable Follower<T> join(T task, Predicate<T> mayStart) {
 		KeyState<T> keyState = stateOf(task);
-		if (keyState == null || keyState.followers == null || !keyState.isAboutToRun()
-				|| nextOvertaker(keyState) != null) {
+		if (keyState == null || !keyState.isAboutToRun() || peek(keyState.overtakers) != null) {
 			return null;
 		}
-		Follower<T> next = keyState.followers.peek();
-		while (next != null && next.queue().closed) {
-			keyState.followers.remove();
-			next = keyState.followers.peek();
-		}
+		Follower<T> next = peek(keyState.followers);
 		if (next == null || !next.queue().regular || next.queue().paused || !mayStart.test(next.task())) {
 			return null;
 		}
-		keyState.followers.remove();
-		uncountWaiting(next.queue());
+		poll(keyState.followers);
 		keyState.companions().add(new Companion<>(next.task()));
 		return next;
 	}
@@ -164,7 +158,7 @@ final class KeyOrdering<T> {
 	/** Queues the task of a key that may run now, unless it is queued already. */
 	private void queueNext(KeyState<T> keyState) {
 		Follower<T> next = passKeyOn(keyState);
-		Follower<T> overtaker = (keyState.slots == 0) ? nextOvertaker(keyState) : null;
+		Follower<T> overtaker = (keyState.slots == 0) ? peek(keyState.overtakers) : null;
 		if (overtaker != null && this.order.positionOf(overtaker.task()) < this.order.positionOf(keyState.task)) {
 			makeOwnerCompanion(keyState, (next != null) ? next.queue() : withdrawOwner(keyState));
 			next = poll(keyState.overtakers);
@@ -174,17 +168,6 @@ final class KeyOrdering<T> {
 			keyState.lastQueue = next.queue();
 			this.waitingTasks.add(next.queue(), next.task());
 		}
-	}
-
-	/**
-	 * The overtaker with the earliest position, or null. Forgets those of closed queues.
-	 */
-	private @Nullable Follower<T> nextOvertaker(KeyState<T> keyState) {
-		Queue<Follower<T>> overtakers = keyState.overtakers;
-		while (overtakers != null && !overtakers.isEmpty() && overtakers.element().queue().closed) {
-			overtakers.remove();
-		}
-		return (overtakers != null) ? overtakers.peek() : null;
 	}
 
 	/**
@@ -263,17 +246,19 @@ final class KeyOrdering<T> {
 		return queue.closed ? null : new Follower<>(queue, task);
 	}
 
-	/** Takes the first task whose queue is not closed, or returns null. */
+	/** The first task whose queue is not closed, or null. Forgets those before it. */
+	private @Nullable Follower<T> peek(@Nullable Queue<Follower<T>> tasks) {
+		while (tasks != null && !tasks.isEmpty() && tasks.element().queue().closed) {
+			tasks.remove();
+		}
+		return (tasks != null) ? tasks.peek() : null;
+	}
+
+	/** Takes the task that {@link #peek} finds. */
 	private @Nullable Follower<T> poll(@Nullable Queue<Follower<T>> tasks) {
-		if (tasks == null) {
-			return null;
-		}
-		Follower<T> next = tasks.poll();
-		while (next != null && next.queue().closed) {
-			next = tasks.poll();
-		}
-		if (next != null) {
-			uncountWaiting(next.queue());
+		Follower<T> next = peek(tasks);
+		if (tasks != null && next != null) {
+			uncountWaiting(tasks.remove().queue());
 		}
 		return next;
 	}
@@ -398,12 +383,11 @@ final class KeyOrdering<T> {
 		}
 
 		Queue<Follower<T>> overtakers(TaskOrder<T> order) {
-			Queue<Follower<T>> present = this.overtakers;
-			if (present == null) {
-				present = new PriorityQueue<>(Comparator.comparingLong((each) -> order.positionOf(each.task())));
-				this.overtakers = present;
+			if (this.overtakers == null) {
+				this.overtakers = new PriorityQueue<>(
+						Comparator.comparingLong((each) -> order.positionOf(each.task())));
 			}
-			return present;
+			return this.overtakers;
 		}
 
 		/** Whether the owner and all companions have exactly one slot each. */
@@ -413,12 +397,10 @@ final class KeyOrdering<T> {
 		}
 
 		ArrayDeque<Companion<T>> companions() {
-			ArrayDeque<Companion<T>> present = this.companions;
-			if (present == null) {
-				present = new ArrayDeque<>();
-				this.companions = present;
+			if (this.companions == null) {
+				this.companions = new ArrayDeque<>();
 			}
-			return present;
+			return this.companions;
 		}
 
 		@Nullable Companion<T> nextCompanion() {
@@ -437,12 +419,10 @@ final class KeyOrdering<T> {
 		}
 
 		ArrayDeque<Follower<T>> followers() {
-			ArrayDeque<Follower<T>> present = this.followers;
-			if (present == null) {
-				present = new ArrayDeque<>(2);
-				this.followers = present;
+			if (this.followers == null) {
+				this.followers = new ArrayDeque<>(2);
 			}
-			return present;
+			return this.followers;
 		}
 
 	}
