@@ -45,8 +45,7 @@ public final class Circuit {
 		this.ofAll = new OutagePause(breaker, context);
 		this.ofTenants = new TenantPauses(this.ofAll);
 		this.pausesTenants = pausesTenants;
-		this.partialOutage = new PartialOutage(this::isPaused, () -> workingNanos(null, context.time().nanoTime()),
-				context.time());
+		this.partialOutage = new PartialOutage(this.ofAll, context.time());
 	}
 
 	/** Its circuit key, or null for the common circuit. */

@@ -4,8 +4,6 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
@@ -33,18 +31,15 @@ public final class PartialOutage {
 
 	private final Map<Object, TimeoutShare> tenants = new ConcurrentHashMap<>();
 
-	private final BooleanSupplier isPaused;
-
-	/** A clock that stops during pauses. */
-	private final LongSupplier workingNanos;
+	/** Its clock, which stops during pauses, is that of the shares. */
+	private final OutagePause pause;
 
 	private final TimeSource time;
 
-	PartialOutage(BooleanSupplier isPaused, LongSupplier workingNanos, TimeSource time) {
+	PartialOutage(OutagePause pause, TimeSource time) {
 		this.time = time;
 		this.all = new TimeoutShare(time);
-		this.isPaused = isPaused;
-		this.workingNanos = workingNanos;
+		this.pause = pause;
 	}
 
 	/** The share of timeouts among all records. */
@@ -72,7 +67,7 @@ public final class PartialOutage {
 	 * @param tenant tenant of its record, or {@code null} without tenants
 	 */
 	public void mayHang(@Nullable String tenant) {
-		sharesOf(tenant).forEach((share) -> share.restartRun(this.workingNanos.getAsLong()));
+		sharesOf(tenant).forEach((share) -> share.restartRun(this.pause.workingNanos(this.time.nanoTime())));
 	}
 
 	/** Reports that a record has started, but has reached no service that could hang. */
@@ -98,10 +93,10 @@ public final class PartialOutage {
 	}
 
 	private @Nullable Instant highSince(Stream<TimeoutShare> shares) {
-		if (this.isPaused.getAsBoolean()) {
+		if (this.pause.isPaused()) {
 			return null;
 		}
-		long now = this.workingNanos.getAsLong();
+		long now = this.pause.workingNanos(this.time.nanoTime());
 		return shares.flatMap((share) -> Stream.ofNullable(share.highSince(now)))
 			.min(Comparator.naturalOrder())
 			.orElse(null);

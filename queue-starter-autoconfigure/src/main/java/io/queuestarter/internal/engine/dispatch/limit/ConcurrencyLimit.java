@@ -102,7 +102,7 @@ public final class ConcurrencyLimit {
 	 * Restores the target limit that refusals have lowered, unless the limit is adaptive.
 	 */
 	public void forgetRefusals() {
-		change(() -> setTarget((this.adaptiveLimit != null) ? this.targetLimit.tasks() : this.maxLimit, this.reason));
+		change(() -> this.targetLimit.set((this.adaptiveLimit != null) ? this.targetLimit.tasks() : this.maxLimit));
 	}
 
 	/**
@@ -283,11 +283,11 @@ public final class ConcurrencyLimit {
 			this.overloadLimit.resize(newMaxLimit);
 			if (this.adaptiveLimit != null) {
 				this.adaptiveLimit.resize(newMaxLimit);
-				setTarget(this.adaptiveLimit.limit(), this.reason);
+				this.targetLimit.set(this.adaptiveLimit.limit());
 			}
 			else {
-				setTarget((this.targetLimit.tasks() == this.maxLimit) ? newMaxLimit
-						: Math.min(this.targetLimit.tasks(), newMaxLimit), this.reason);
+				this.targetLimit.set((this.targetLimit.tasks() == this.maxLimit) ? newMaxLimit
+						: Math.min(this.targetLimit.tasks(), newMaxLimit));
 			}
 			this.maxLimit = newMaxLimit;
 
@@ -304,7 +304,7 @@ public final class ConcurrencyLimit {
 			if (this.adaptiveLimit != null) {
 				this.overloadLimit.skipSlowStart();
 				this.adaptiveLimit.share(share);
-				setTarget(this.adaptiveLimit.limit(), this.reason);
+				this.targetLimit.set(this.adaptiveLimit.limit());
 			}
 
 		});
@@ -323,7 +323,8 @@ public final class ConcurrencyLimit {
 				boolean hasBacklog = this.dispatcher.waiting() > 0 && !this.dispatcher.isPaused();
 				int found = this.adaptiveLimit.update(clockMillis, nowNanos, hasBacklog, protectiveLimit());
 				if (found != this.targetLimit.tasks()) {
-					setTarget(found, LimitReason.THROUGHPUT);
+					this.reason = LimitReason.THROUGHPUT;
+					this.targetLimit.set(found);
 				}
 			}
 
@@ -362,11 +363,6 @@ public final class ConcurrencyLimit {
 			return new Limit(Math.max(tasks, fitting), LimitReason.HEAP);
 		}
 		return (2 * this.dispatcher.inFlight() >= tasks) ? new Limit(tasks, LimitReason.SLOW_START) : null;
-	}
-
-	private void setTarget(int newLimit, LimitReason newReason) {
-		this.reason = newReason;
-		this.targetLimit.set(newLimit);
 	}
 
 	private void change(Runnable change) {

@@ -24,28 +24,16 @@ import io.queuestarter.internal.engine.queue.settings.QueueSettings;
  * timeouts. A lane is a part of a queue's records, such as test traffic, that is selected
  * by a header and has its own slots. This class is not a bean, because Spring shuts down
  * executors before listener containers. The dispatcher limits the number of threads.
+ *
+ * @param timeoutScheduler checks timeouts. Each lane has its own thread, because slow
+ * circuit breaker listeners may block it.
  */
-public final class WorkerThreads implements Executor, AutoCloseable {
+public record WorkerThreads(Executor delegate, ScheduledExecutorService timeoutScheduler,
+		Runnable onClose) implements Executor, AutoCloseable {
 
 	private static final int NON_BLOCKING_THREADS = 2;
 
 	private static final long TICK_MILLIS = 500;
-
-	private final Executor delegate;
-
-	/**
-	 * Checks timeouts. Each lane has its own thread, because slow circuit breaker
-	 * listeners may block it.
-	 */
-	private final ScheduledExecutorService timeoutScheduler;
-
-	private final Runnable close;
-
-	WorkerThreads(Executor delegate, ScheduledExecutorService timeoutScheduler, Runnable close) {
-		this.delegate = delegate;
-		this.timeoutScheduler = timeoutScheduler;
-		this.close = close;
-	}
 
 	/**
 	 * Creates the threads of a lane.
@@ -67,23 +55,14 @@ public final class WorkerThreads implements Executor, AutoCloseable {
 			}, timeoutScheduler, timeoutScheduler::shutdownNow);
 		}
 		ThreadFactory threads = factory.numbered(prefix);
-		ExecutorService pool = blocks ? onDemand(threads) : smallFixedPool(threads);
+		// The first pool reuses the thread that became idle last, and starts one only if
+		// none is idle. So a quiet queue keeps few threads, whatever its limit.
+		ExecutorService pool = blocks ? new UntracedPool(0, Integer.MAX_VALUE, new SynchronousQueue<>(), threads)
+				: new UntracedPool(NON_BLOCKING_THREADS, NON_BLOCKING_THREADS, new LinkedBlockingQueue<>(), threads);
 		return new WorkerThreads(pool, timeoutScheduler, () -> {
 			timeoutScheduler.shutdownNow();
 			pool.shutdownNow();
 		});
-	}
-
-	/**
-	 * Reuses the thread that became idle last, and starts one only if none is idle. So a
-	 * quiet queue keeps few threads, whatever its limit.
-	 */
-	private static ExecutorService onDemand(ThreadFactory threads) {
-		return new UntracedPool(0, Integer.MAX_VALUE, new SynchronousQueue<>(), threads);
-	}
-
-	private static ExecutorService smallFixedPool(ThreadFactory threads) {
-		return new UntracedPool(NON_BLOCKING_THREADS, NON_BLOCKING_THREADS, new LinkedBlockingQueue<>(), threads);
 	}
 
 	/** Creates the detector for the workers of all lanes, and lets a timer feed it. */
@@ -106,7 +85,7 @@ public final class WorkerThreads implements Executor, AutoCloseable {
 
 	@Override
 	public void close() {
-		this.close.run();
+		this.onClose.run();
 	}
 
 }
