@@ -5,8 +5,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.locks.Condition;
 
-import org.jspecify.annotations.Nullable;
-
 /**
  * The loop that the worker threads of a {@link Dispatcher} run if the handler takes
  * batches. Tasks of regular queues, which hold first attempts, share batches; retries run
@@ -23,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class BatchWorkers<T> {
 
-	private final SlotAllocator<T> allocator;
+	private final Dispatcher<T> dispatcher;
 
 	private final int size;
 
@@ -42,11 +40,11 @@ final class BatchWorkers<T> {
 
 	private int maxConcurrentBatches;
 
-	BatchWorkers(SlotAllocator<T> allocator, Batching<T> batching, Condition tasksOrSlotsAvailable) {
+	BatchWorkers(Dispatcher<T> dispatcher, Batching<T> batching, Condition tasksOrSlotsAvailable) {
 		if (batching.size() < 1) {
 			throw new IllegalArgumentException("'size' must be at least 1: " + batching.size());
 		}
-		this.allocator = allocator;
+		this.dispatcher = dispatcher;
 		this.size = batching.size();
 		this.lingerNanos = batching.lingerNanos();
 		this.runner = batching.runner();
@@ -83,12 +81,12 @@ final class BatchWorkers<T> {
 
 	/** Main loop of a worker. Called without the lock. */
 	void work() {
-		try (CallGate.Worker worker = this.allocator.workers.enter()) {
-			List<TaskInSlot<T>> batch = next(List.of(), 1);
+		try (CallGate.Worker worker = this.dispatcher.workers.enter()) {
+			List<TaskInSlot<T>> batch = next(List.of(), true);
 			while (!batch.isEmpty()) {
 				Collection<TaskInSlot<T>> finished = run(batch);
 				worker.callReturned();
-				batch = next(finished, 0);
+				batch = next(finished, false);
 			}
 		}
 	}
@@ -98,51 +96,50 @@ final class BatchWorkers<T> {
 			return this.runner.run(batch);
 		}
 		catch (Throwable ex) {
-			this.allocator.callFailed();
-			this.allocator.change(() -> this.permits++);
-			batch.forEach((taken) -> this.allocator.release(taken.slot()));
+			this.dispatcher.workers.callFailed();
+			this.dispatcher.change(() -> this.permits++);
+			batch.forEach((taken) -> this.dispatcher.release(taken.slot()));
 			throw ex;
 		}
 	}
 
 	/**
 	 * Releases the slots of finished tasks and takes the next batch.
-	 * @param reservations 1 in the first call of a new worker, which was counted as
-	 * reserved until now; otherwise 0
+	 * @param isNew whether the worker has just started
 	 * @return the batch; if it is empty, the worker ends
 	 */
-	private List<TaskInSlot<T>> next(Collection<TaskInSlot<T>> ended, int reservations) {
+	private List<TaskInSlot<T>> next(Collection<TaskInSlot<T>> ended, boolean isNew) {
 		List<TaskInSlot<T>> batch = new ArrayList<>();
 		boolean lowMarkReached = false;
 		boolean lingers = false;
 		int workersToStart;
-		this.allocator.lock.lock();
+		this.dispatcher.lock.lock();
 		try {
-			this.allocator.ended(ended, reservations);
-			// A worker without a reservation has just run a batch, and returns its
-			// permit.
-			this.permits += 1 - reservations;
-			TaskQueue<T> queue = (this.permits > 0 && this.allocator.mayCall())
-					? this.allocator.waitingTasks.nextForNewBatch(this.lingeringCapacity) : null;
+			this.dispatcher.workers.arrived(isNew);
+			ended.forEach((run) -> this.dispatcher.free(run.slot()));
+			// A worker that has just run a batch returns its permit.
+			this.permits += isNew ? 0 : 1;
+			TaskQueue<T> queue = (this.permits > 0 && this.dispatcher.mayCall())
+					? this.dispatcher.waitingTasks.nextForNewBatch(this.lingeringCapacity) : null;
 			if (queue != null) {
 				this.permits--;
-				this.allocator.workers.callBegins();
+				this.dispatcher.workers.callBegins();
 				lowMarkReached = take(queue, batch);
 				lowMarkReached |= queue.regular && fill(batch);
 				// Dead letters that a job runs again have no regular queue, but form
 				// batches among themselves.
-				while (queue.batched && canAddTo(batch) && this.allocator.waitingTasks.repeatTurn(queue)) {
+				while (queue.batched && canAddTo(batch) && this.dispatcher.waitingTasks.repeatTurn(queue)) {
 					take(queue, batch);
 				}
 				lingers = queue.regular && shouldLinger(batch, this.lingerNanos);
 				this.lingeringCapacity += lingers ? this.size - batch.size() : 0;
 			}
-			workersToStart = this.allocator.reserveWorkers();
+			workersToStart = this.dispatcher.reserveWorkers();
 		}
 		finally {
-			this.allocator.lock.unlock();
+			this.dispatcher.lock.unlock();
 		}
-		this.allocator.notifyAndStartWorkers(lowMarkReached, workersToStart);
+		this.dispatcher.notifyAndStartWorkers(lowMarkReached, workersToStart);
 		if (lingers) {
 			linger(batch);
 		}
@@ -156,7 +153,7 @@ final class BatchWorkers<T> {
 		while (waits) {
 			boolean lowMarkReached;
 			int workersToStart;
-			this.allocator.lock.lock();
+			this.dispatcher.lock.lock();
 			try {
 				int before = batch.size();
 				lowMarkReached = fill(batch);
@@ -166,12 +163,12 @@ final class BatchWorkers<T> {
 				}
 				waits = shouldLinger(batch, left);
 				this.lingeringCapacity -= (waits ? batch.size() : this.size) - before;
-				workersToStart = this.allocator.reserveWorkers();
+				workersToStart = this.dispatcher.reserveWorkers();
 			}
 			finally {
-				this.allocator.lock.unlock();
+				this.dispatcher.lock.unlock();
 			}
-			this.allocator.notifyAndStartWorkers(lowMarkReached, workersToStart);
+			this.dispatcher.notifyAndStartWorkers(lowMarkReached, workersToStart);
 		}
 	}
 
@@ -181,8 +178,8 @@ final class BatchWorkers<T> {
 	 * not join.
 	 */
 	private boolean shouldLinger(List<TaskInSlot<T>> batch, long nanos) {
-		return nanos > 0 && batch.size() < this.size && !this.allocator.isStoppedOrPaused()
-				&& !this.allocator.isWithheldFrom(batch.get(0).task());
+		return nanos > 0 && batch.size() < this.size && !this.dispatcher.isStoppedOrPaused()
+				&& !this.dispatcher.isWithheldFrom(batch.get(0).task());
 	}
 
 	/** Returns the remaining time; zero or less if the wait is over. */
@@ -206,17 +203,17 @@ final class BatchWorkers<T> {
 		for (int member = 0; member < batch.size(); member++) {
 			addFollowers(batch, batch.get(member).task());
 		}
-		TaskQueue<T> queue = canAddTo(batch) ? this.allocator.waitingTasks.next(true) : null;
+		TaskQueue<T> queue = canAddTo(batch) ? this.dispatcher.waitingTasks.next(true) : null;
 		while (queue != null) {
 			lowMarkReached |= take(queue, batch);
 			addFollowers(batch, batch.get(batch.size() - 1).task());
-			queue = canAddTo(batch) ? this.allocator.waitingTasks.next(true) : null;
+			queue = canAddTo(batch) ? this.dispatcher.waitingTasks.next(true) : null;
 		}
 		return lowMarkReached;
 	}
 
 	private boolean canAddTo(List<TaskInSlot<T>> batch) {
-		return batch.size() < this.size && this.allocator.mayTake();
+		return batch.size() < this.size && this.dispatcher.mayTake();
 	}
 
 	/**
@@ -224,26 +221,23 @@ final class BatchWorkers<T> {
 	 * so few tasks are left that the consumer should add more.
 	 */
 	private boolean take(TaskQueue<T> queue, List<TaskInSlot<T>> batch) {
-		batch.add(taken(this.allocator.take(queue)));
-		return this.allocator.waitingTasks.isAtLowMark(queue);
+		batch.add(taken(this.dispatcher.take(queue)));
+		return this.dispatcher.waitingTasks.isAtLowMark(queue);
 	}
 
 	/** Adds the tasks that wait for the key of {@code task}, as far as they fit. */
 	private void addFollowers(List<TaskInSlot<T>> batch, T task) {
-		TaskInSlot<T> next = canAddTo(batch) ? follower(task) : null;
-		while (next != null) {
-			batch.add(next);
-			next = canAddTo(batch) ? follower(task) : null;
+		while (canAddTo(batch)) {
+			int slot = this.dispatcher.takeFollower(task);
+			if (slot == Slots.NONE) {
+				return;
+			}
+			batch.add(taken(slot));
 		}
 	}
 
-	private @Nullable TaskInSlot<T> follower(T task) {
-		int slot = this.allocator.takeFollower(task);
-		return (slot != Slots.NONE) ? taken(slot) : null;
-	}
-
 	private TaskInSlot<T> taken(int slot) {
-		return new TaskInSlot<>(this.allocator.slots.task(slot), slot);
+		return new TaskInSlot<>(this.dispatcher.slots.task(slot), slot);
 	}
 
 }

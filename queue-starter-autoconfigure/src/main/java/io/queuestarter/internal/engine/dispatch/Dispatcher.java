@@ -1,13 +1,18 @@
 package io.queuestarter.internal.engine.dispatch;
 
+import java.util.BitSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.IntSupplier;
 import java.util.function.ObjIntConsumer;
 
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.base.lock.BriefLock;
 import io.queuestarter.internal.engine.dispatch.TaskQueue.Buffer;
 
 /**
@@ -23,6 +28,18 @@ import io.queuestarter.internal.engine.dispatch.TaskQueue.Buffer;
  * slots while regular tasks wait. When the number of waiting tasks falls to a <em>low
  * mark</em>, a listener is called, so that the consumer can add more records.
  */
+/*
+ * A slot is the right to run one task. A worker runs one task after the other and ends
+ * when no task waits. New workers start when tasks wait and slots are free, so no idle
+ * thread waits for work.
+ *
+ * Submitting a task, taking the next one and releasing a slot happen under one lock, so
+ * no task is missed. The lock is held for a few instructions only. It is never held while
+ * a task runs, a thread starts or a listener is called.
+ *
+ * Public methods take the lock if they need it. The others expect the caller to hold it,
+ * unless they say otherwise.
+ */
 public final class Dispatcher<T> {
 
 	/**
@@ -30,7 +47,34 @@ public final class Dispatcher<T> {
 	 */
 	private static final int RETRY_SHARE = 8;
 
-	final SlotAllocator<T> allocator;
+	final BriefLock lock = new BriefLock();
+
+	final WaitingTasks<T> waitingTasks;
+
+	/** Refers to {@code waitingTasks} if tasks have tenants, otherwise null. */
+	private final @Nullable TenantsInTurn<T> tenants;
+
+	final Slots<T> slots;
+
+	final Workers workers;
+
+	/** Guarded by the lock. */
+	private boolean stopped;
+
+	/** Written under the lock, read without it. */
+	private volatile boolean paused;
+
+	/** Is called when so few tasks wait that the consumer should add more. */
+	private final Runnable lowMarkListener;
+
+	/** Guarded by the lock; null if tasks are not ordered. */
+	final @Nullable KeyOrdering<T> keyOrdering;
+
+	/** Guarded by the lock; the occupied slots that do not hold the key of their task. */
+	private final BitSet slotsWithoutKey = new BitSet();
+
+	/** Null if every task runs alone. */
+	private final @Nullable BatchWorkers<T> batches;
 
 	private final @Nullable TaskOrder<T> order;
 
@@ -65,8 +109,15 @@ public final class Dispatcher<T> {
 		if (maxInFlight < 1) {
 			throw new IllegalArgumentException("'maxInFlight' must be at least 1: " + maxInFlight);
 		}
-		this.allocator = new SlotAllocator<>(maxInFlight, lowMark, workers, runner, lowMarkListener, order, batching,
-				tenancy);
+		BacklogShare backlog = new BacklogShare();
+		this.slots = new Slots<>(maxInFlight, backlog);
+		this.tenants = (tenancy != null) ? new TenantsInTurn<>(lowMark, backlog, this.slots, tenancy) : null;
+		this.waitingTasks = (this.tenants != null) ? this.tenants : new QueuesInTurn<>(lowMark, backlog);
+		this.lowMarkListener = lowMarkListener;
+		this.keyOrdering = (order != null) ? new KeyOrdering<>(order, this.waitingTasks) : null;
+		this.batches = (batching != null) ? new BatchWorkers<>(this, batching, this.lock.newCondition()) : null;
+		this.workers = new Workers(this.lock, workers,
+				(this.batches != null) ? this.batches::work : new SingleTaskWorkers<>(this, runner));
 		this.order = order;
 		this.retryQuota = new SlotQuota(Math.max(1, maxInFlight / RETRY_SHARE));
 	}
@@ -85,8 +136,7 @@ public final class Dispatcher<T> {
 	 * @param rank its priority; its tasks run when no task of a higher rank waits
 	 */
 	public TaskQueue<T> open(int queueLowMark, int rank) {
-		return new TaskQueue<>(this.allocator, queueLowMark, true, Buffer.COMMON, new SlotQuota(Integer.MAX_VALUE),
-				rank);
+		return new TaskQueue<>(this, queueLowMark, true, Buffer.COMMON, new SlotQuota(Integer.MAX_VALUE), rank);
 	}
 
 	/**
@@ -94,7 +144,7 @@ public final class Dispatcher<T> {
 	 * they do not stop the intake of new records.
 	 */
 	public TaskQueue<T> openUnbuffered(int rank) {
-		return new TaskQueue<>(this.allocator, -1, true, Buffer.NONE, new SlotQuota(Integer.MAX_VALUE), rank);
+		return new TaskQueue<>(this, -1, true, Buffer.NONE, new SlotQuota(Integer.MAX_VALUE), rank);
 	}
 
 	/**
@@ -102,15 +152,14 @@ public final class Dispatcher<T> {
 	 * {@link #backlog()}, not in {@link #buffered()}.
 	 */
 	public TaskQueue<T> openForBacklog(int queueLowMark, int rank) {
-		return new TaskQueue<>(this.allocator, queueLowMark, true, Buffer.BACKLOG, new SlotQuota(Integer.MAX_VALUE),
-				rank);
+		return new TaskQueue<>(this, queueLowMark, true, Buffer.BACKLOG, new SlotQuota(Integer.MAX_VALUE), rank);
 	}
 
 	/**
 	 * Sets whether queues of a higher rank go first. Otherwise all queues take turns.
 	 */
 	public void useRanks(boolean isRanked) {
-		this.allocator.change(() -> this.allocator.waitingTasks.useRanks(isRanked));
+		change(() -> this.waitingTasks.useRanks(isRanked));
 	}
 
 	/**
@@ -118,17 +167,24 @@ public final class Dispatcher<T> {
 	 * had a slot recently.
 	 */
 	public List<TenantLoad> tenants() {
-		return this.allocator.readTenants(TenantsInTurn::loads, List.of());
+		return read(this.tenants, TenantsInTurn::loads, List.of());
 	}
 
 	/** Number of free slots that are kept for small tenants; 0 without tenants. */
 	public int reserved() {
-		return this.allocator.readTenants((tenants) -> tenants.tenantSlots().reserved(), 0);
+		return read(this.tenants, (all) -> all.tenantSlots().reserved(), 0);
 	}
 
-	/** Refunds the rate limit for a task that got a slot but did not start after all. */
+	/**
+	 * Takes a start back from the rate limit and the tenant's usage, because the task got
+	 * a slot but does not run after all.
+	 */
 	public void refund(T task) {
-		this.allocator.refund(task);
+		this.slots.refund(task);
+		TenantsInTurn<T> all = this.tenants;
+		if (all != null) {
+			locked(() -> all.tenantSlots().change(all.tenantOf(task), 0, -1));
+		}
 	}
 
 	/**
@@ -137,13 +193,12 @@ public final class Dispatcher<T> {
 	 * run only if no regular task waits
 	 */
 	public TaskQueue<T> openSecondary(int share) {
-		return new TaskQueue<>(this.allocator, -1, false, Buffer.NONE,
-				(share > 0) ? new SlotQuota(share) : this.zeroQuota, 0);
+		return new TaskQueue<>(this, -1, false, Buffer.NONE, (share > 0) ? new SlotQuota(share) : this.zeroQuota, 0);
 	}
 
 	/** Opens a secondary queue for retries. All such queues share one quota of slots. */
 	public TaskQueue<T> openForRetries() {
-		return new TaskQueue<>(this.allocator, -1, false, Buffer.NONE, this.retryQuota, 0);
+		return new TaskQueue<>(this, -1, false, Buffer.NONE, this.retryQuota, 0);
 	}
 
 	/**
@@ -152,7 +207,7 @@ public final class Dispatcher<T> {
 	 * are submitted together.
 	 */
 	public TaskQueue<T> openForReruns(int rank) {
-		TaskQueue<T> queue = new TaskQueue<>(this.allocator, -1, false, Buffer.NONE, this.retryQuota, rank);
+		TaskQueue<T> queue = new TaskQueue<>(this, -1, false, Buffer.NONE, this.retryQuota, rank);
 		queue.batched = true;
 		return queue;
 	}
@@ -163,7 +218,17 @@ public final class Dispatcher<T> {
 	 * @param slot the slot of a run that returned {@code false}; release it only once
 	 */
 	public void release(int slot) {
-		this.allocator.release(slot);
+		int workersToStart;
+		this.lock.lock();
+		try {
+			free(slot);
+			signalFollowers();
+			workersToStart = reserveWorkers();
+		}
+		finally {
+			this.lock.unlock();
+		}
+		this.workers.tryStart(workersToStart);
 	}
 
 	/**
@@ -173,9 +238,11 @@ public final class Dispatcher<T> {
 	 * @param isStillOccupied whether that run still has it; called under the lock
 	 */
 	public void releaseKey(int slot, BooleanSupplier isStillOccupied) {
-		this.allocator.change(() -> {
-			if (isStillOccupied.getAsBoolean()) {
-				this.allocator.releaseKey(slot);
+		change(() -> {
+			if (isStillOccupied.getAsBoolean() && this.keyOrdering != null && !this.slotsWithoutKey.get(slot)) {
+				this.slotsWithoutKey.set(slot);
+				this.keyOrdering.freed(this.slots.task(slot));
+				signalFollowers();
 			}
 		});
 	}
@@ -189,7 +256,7 @@ public final class Dispatcher<T> {
 	 * Resumes after {@link #stop()}.
 	 */
 	public void start() {
-		this.allocator.change(() -> this.allocator.stop(false));
+		changeAndSignal(() -> this.stopped = false);
 		catchUp();
 	}
 
@@ -199,14 +266,19 @@ public final class Dispatcher<T> {
 	 * may run on a thread of the handler.
 	 */
 	public void catchUp() {
-		this.allocator.workers.start(this.allocator.locked(this.allocator::refreshReserve));
+		this.workers.start(locked(() -> {
+			if (this.tenants != null) {
+				this.tenants.tenantSlots().updateReserve();
+			}
+			return reserveWorkers();
+		}));
 	}
 
 	/**
 	 * Lets a gate hold calls back although slots are free. Set it before the first task.
 	 */
 	public void gate(CallGate gate) {
-		this.allocator.workers.gate(gate);
+		this.workers.gate(gate);
 	}
 
 	/**
@@ -214,14 +286,25 @@ public final class Dispatcher<T> {
 	 * @return {@code false} if the caller must try again
 	 */
 	public boolean tryCatchUp() {
-		return this.allocator.tryStartWorkers();
+		if (!this.lock.tryLock()) {
+			return false;
+		}
+		int workersToStart;
+		try {
+			workersToStart = reserveWorkers();
+		}
+		finally {
+			this.lock.unlock();
+		}
+		this.workers.tryStart(workersToStart);
+		return true;
 	}
 
 	/**
 	 * Stops taking tasks. Running tasks continue and waiting tasks are kept.
 	 */
 	public void stop() {
-		this.allocator.change(() -> this.allocator.stop(true));
+		changeAndSignal(() -> this.stopped = true);
 	}
 
 	/**
@@ -229,18 +312,18 @@ public final class Dispatcher<T> {
 	 * waiting tasks are kept.
 	 */
 	public void pause(boolean isPaused) {
-		this.allocator.change(() -> this.allocator.pause(isPaused));
+		changeAndSignal(() -> this.paused = isPaused);
 	}
 
 	public boolean isPaused() {
-		return this.allocator.locked(() -> this.allocator.isPaused() ? 1 : 0) == 1;
+		return this.paused;
 	}
 
 	/**
 	 * Number of tasks in regular queues that wait for a slot; may be slightly outdated.
 	 */
 	public int waiting() {
-		return this.allocator.waitingTasks.regular();
+		return this.waitingTasks.regular();
 	}
 
 	/**
@@ -248,7 +331,7 @@ public final class Dispatcher<T> {
 	 * how far polling runs ahead; may be slightly outdated.
 	 */
 	public int buffered() {
-		return this.allocator.waitingTasks.buffered();
+		return this.waitingTasks.buffered();
 	}
 
 	/**
@@ -256,42 +339,45 @@ public final class Dispatcher<T> {
 	 * {@code fresh-first}; may be slightly outdated.
 	 */
 	public int backlog() {
-		return this.allocator.waitingTasks.backlog();
+		return this.waitingTasks.backlog();
 	}
 
 	/**
 	 * Number of tasks that wait for another task with the same key; 0 without an order.
 	 */
 	public int waitingForKey() {
-		return this.allocator.readKeyOrdering(KeyOrdering::waiting);
+		return read(this.keyOrdering, KeyOrdering::waiting, 0);
 	}
 
 	/** Whether tasks with the same key must run one after the other. */
 	public boolean isOrdered() {
-		return this.allocator.isOrdered();
+		return this.keyOrdering != null;
 	}
 
-	/** Number of keys with an unfinished task. */
+	/** Number of keys with an unfinished task. Takes the lock. */
 	int activeKeys() {
-		return this.allocator.readKeyOrdering(KeyOrdering::keys);
+		return read(this.keyOrdering, KeyOrdering::keys, 0);
 	}
 
 	/** Number of occupied slots. */
 	public int inFlight() {
-		return this.allocator.locked(this.allocator.slots::occupied);
+		return locked(this.slots::occupied);
 	}
 
 	/** Number of slots, which is the highest possible limit. It never falls. */
 	public int size() {
-		return this.allocator.slots.size();
+		return this.slots.size();
 	}
 
 	public int batchSize() {
-		return this.allocator.batchSize();
+		return (this.batches != null) ? this.batches.size() : 1;
 	}
 
 	public void maxConcurrentBatches(int count) {
-		this.allocator.change(() -> this.allocator.maxConcurrentBatches(count));
+		BatchWorkers<T> batchWorkers = this.batches;
+		if (batchWorkers != null) {
+			change(() -> batchWorkers.maxConcurrentBatches(count));
+		}
 	}
 
 	/**
@@ -299,12 +385,12 @@ public final class Dispatcher<T> {
 	 * @param size number of slots; a smaller number changes nothing
 	 */
 	public void grow(int size) {
-		this.allocator.change(() -> this.allocator.slots.grow(size));
+		change(() -> this.slots.grow(size));
 	}
 
 	/** Current maximum number of tasks in flight. */
 	public int limit() {
-		return this.allocator.locked(this.allocator.slots::limit);
+		return locked(this.slots::limit);
 	}
 
 	/**
@@ -312,8 +398,8 @@ public final class Dispatcher<T> {
 	 * @param limit from 1 to the number of slots
 	 */
 	public void limit(int limit) {
-		this.allocator.change(() -> {
-			this.allocator.slots.limit(limit);
+		change(() -> {
+			this.slots.limit(limit);
 			this.retryQuota.limit(Math.max(1, limit / RETRY_SHARE));
 		});
 	}
@@ -323,17 +409,34 @@ public final class Dispatcher<T> {
 	 * @param limit zero or more; {@code null} removes it
 	 */
 	public void limit(String tenant, @Nullable Integer limit) {
-		this.allocator.change(() -> this.allocator.limit(tenant, limit));
+		change(() -> Objects.requireNonNull(this.tenants).limit(tenant, limit));
+	}
+
+	/**
+	 * Sets, replaces or removes the limit per second. Must not be called concurrently.
+	 */
+	public void limitRate(@Nullable RateLimiter<T> limiter) {
+		RateLimiter<T> before = this.slots.rateLimiter;
+		if (before == limiter) {
+			return;
+		}
+		if (before != null) {
+			before.dispatchers.remove(this);
+		}
+		change(() -> this.slots.rateLimiter = limiter);
+		if (limiter != null) {
+			limiter.dispatchers.add(this);
+		}
 	}
 
 	/** Number of slots that a tenant occupies. */
 	public int inFlight(String tenant) {
-		return this.allocator.readTenants((tenants) -> tenants.tenantSlots().inFlight(tenant), 0);
+		return read(this.tenants, (all) -> all.tenantSlots().inFlight(tenant), 0);
 	}
 
 	/** Visits the tasks in flight. Tasks that start or end meanwhile may be missed. */
 	public void forEachInFlight(Consumer<? super T> visitor) {
-		this.allocator.slots.forEach(visitor);
+		this.slots.forEach(visitor);
 	}
 
 	/**
@@ -341,7 +444,184 @@ public final class Dispatcher<T> {
 	 * @param visitor gets the task and the rank of its queue; called under the lock
 	 */
 	public void forEachNext(ObjIntConsumer<? super T> visitor) {
-		this.allocator.forEachNext(visitor);
+		this.lock.run(() -> {
+			if (!isStoppedOrPaused()) {
+				this.waitingTasks.forEachNext(visitor);
+			}
+		});
+	}
+
+	/** Takes the lock to read a value of an optional part. */
+	<P, R> R read(@Nullable P part, Function<P, R> reader, R ifAbsent) {
+		return (part != null) ? this.lock.get(() -> reader.apply(part)) : ifAbsent;
+	}
+
+	/** Takes the lock to read a number. */
+	int locked(IntSupplier number) {
+		this.lock.lock();
+		try {
+			return number.getAsInt();
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
+	/** Takes the lock to change state, then starts workers for tasks that may run now. */
+	void change(Runnable change) {
+		int workersToStart;
+		this.lock.lock();
+		try {
+			change.run();
+			workersToStart = reserveWorkers();
+		}
+		finally {
+			this.lock.unlock();
+		}
+		this.workers.tryStart(workersToStart);
+	}
+
+	/** Like {@link #change}, but also wakes the workers that linger to fill a batch. */
+	private void changeAndSignal(Runnable change) {
+		change(() -> {
+			change.run();
+			signalLingering();
+		});
+	}
+
+	/**
+	 * Calls the listener and starts workers, as decided under the lock. The caller must
+	 * not hold the lock.
+	 */
+	void notifyAndStartWorkers(boolean lowMarkReached, int workersToStart) {
+		if (lowMarkReached) {
+			this.lowMarkListener.run();
+		}
+		this.workers.tryStart(workersToStart);
+	}
+
+	/**
+	 * Wakes the workers that linger to fill a batch, because they may now find a task
+	 * with the same key or a free slot.
+	 */
+	void signalFollowers() {
+		if (this.keyOrdering != null) {
+			signalLingering();
+		}
+	}
+
+	private void signalLingering() {
+		if (this.batches != null) {
+			this.batches.signal();
+		}
+	}
+
+	/** What a task waits for, given that its task queue is not paused. */
+	Obstacle obstacle(T task) {
+		if (this.paused) {
+			return Obstacle.PAUSE;
+		}
+		if (this.keyOrdering != null && this.keyOrdering.isFollower(task)) {
+			return Obstacle.KEY;
+		}
+		if (this.keyOrdering != null && this.keyOrdering.awaitsLastCall(task)) {
+			return Obstacle.CALL;
+		}
+		if (this.tenants != null && this.tenants.isAtLimit(this.tenants.tenantOf(task))) {
+			return Obstacle.TENANT;
+		}
+		return (this.slots.isThrottled() && mayStart(task)) ? Obstacle.RATE : Obstacle.SLOT;
+	}
+
+	private boolean mayStart(T task) {
+		return this.tenants == null || this.tenants.mayStart(task);
+	}
+
+	/** Whether a slot is free, but not for the tenant of a task. */
+	boolean isWithheldFrom(T task) {
+		return this.slots.unused() > 0 && !mayStart(task);
+	}
+
+	boolean isStoppedOrPaused() {
+		return this.stopped || this.paused;
+	}
+
+	/** Whether a worker may take a task, or the first task of a batch. */
+	boolean mayCall() {
+		return mayTake() && this.workers.mayCall(this.waitingTasks.extraCalls());
+	}
+
+	boolean mayTake() {
+		return !isStoppedOrPaused() && this.slots.available() > 0;
+	}
+
+	/**
+	 * Takes the next task with the same key, if it may join the batch of the given task.
+	 * @return its slot, or {@link Slots#NONE}
+	 */
+	int takeFollower(T task) {
+		KeyOrdering.Follower<T> next = (this.keyOrdering != null) ? this.keyOrdering.join(task, this::mayStart) : null;
+		return (next != null) ? occupy(next.queue(), next.task()) : Slots.NONE;
+	}
+
+	/** Takes the next task of a queue and occupies a slot. */
+	int take(TaskQueue<T> queue) {
+		return occupy(queue, this.waitingTasks.take(queue));
+	}
+
+	private int occupy(TaskQueue<T> queue, T task) {
+		int slot = this.slots.occupy(queue, task);
+		if (this.tenants != null) {
+			this.tenants.occupied(task, 1);
+		}
+		if (this.keyOrdering != null) {
+			this.keyOrdering.taken(task);
+		}
+		return slot;
+	}
+
+	void free(int slot) {
+		T task = this.slots.free(slot);
+		if (this.tenants != null) {
+			this.tenants.occupied(task, -1);
+		}
+		if (this.slotsWithoutKey.get(slot)) {
+			this.slotsWithoutKey.clear(slot);
+		}
+		else if (this.keyOrdering != null) {
+			this.keyOrdering.freed(task);
+		}
+	}
+
+	/**
+	 * Reserves workers for waiting tasks, as far as slots are free.
+	 * @return the number of workers that the caller must start after it has released the
+	 * lock
+	 */
+	int reserveWorkers() {
+		return isStoppedOrPaused() ? 0 : this.workers.reserve(workersWanted(), this.waitingTasks.extraCalls());
+	}
+
+	/**
+	 * Number of workers that could take a task now. First attempts are <em>regular</em>
+	 * tasks, which can share a batch. Each <em>secondary</em> task, such as a retry, is
+	 * assumed to need its own worker. Also wakes the workers that linger to fill a batch.
+	 */
+	private int workersWanted() {
+		int free = this.slots.available();
+		if (free == 0) {
+			return 0;
+		}
+		int regular = this.waitingTasks.startable(true);
+		int secondary = this.waitingTasks.startable(false);
+		BatchWorkers<T> batchWorkers = this.batches;
+		if (batchWorkers == null) {
+			return Math.min(regular + secondary, free);
+		}
+		if (regular > 0) {
+			batchWorkers.signal();
+		}
+		return batchWorkers.workersNeeded(secondary, regular, free);
 	}
 
 }

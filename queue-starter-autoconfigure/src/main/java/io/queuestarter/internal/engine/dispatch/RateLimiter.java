@@ -6,7 +6,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToLongFunction;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A token bucket that limits how many tasks, and how many bytes, one or several
@@ -28,7 +27,8 @@ public final class RateLimiter<T> {
 
 	private static final double NANOS_PER_SECOND = 1_000_000_000;
 
-	private final List<Dispatcher<T>> dispatchers = new CopyOnWriteArrayList<>();
+	/** Those that it limits. They add and remove themselves. */
+	final List<Dispatcher<T>> dispatchers = new CopyOnWriteArrayList<>();
 
 	private final Rate rate;
 
@@ -70,26 +70,6 @@ public final class RateLimiter<T> {
 		this.rate = rate;
 		this.sizeOf = sizeOf;
 		this.filledNanos = nowNanos;
-	}
-
-	/** Applies this limiter to a dispatcher that has no other. */
-	public void attach(Dispatcher<T> dispatcher) {
-		dispatcher.allocator.change(() -> dispatcher.allocator.slots.rateLimiter(this));
-		this.dispatchers.add(dispatcher);
-	}
-
-	/**
-	 * Removes this limiter from a dispatcher.
-	 * @param next the limiter that replaces it, or {@code null}
-	 */
-	public void detach(Dispatcher<T> dispatcher, @Nullable RateLimiter<T> next) {
-		this.dispatchers.remove(dispatcher);
-		if (next != null) {
-			next.attach(dispatcher);
-		}
-		else {
-			dispatcher.allocator.change(() -> dispatcher.allocator.slots.rateLimiter(null));
-		}
 	}
 
 	/**
@@ -135,7 +115,7 @@ public final class RateLimiter<T> {
 		int first = fill(share, nowNanos, all.stream().anyMatch((each) -> each.waiting() > 0 && !each.isPaused()));
 		// The empty change makes each dispatcher start workers for the new balance.
 		for (int index = 0; index < all.size(); index++) {
-			all.get((first + index) % all.size()).allocator.change(() -> {
+			all.get((first + index) % all.size()).change(() -> {
 			});
 		}
 	}

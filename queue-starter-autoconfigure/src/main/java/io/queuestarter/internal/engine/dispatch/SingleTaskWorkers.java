@@ -7,24 +7,24 @@ package io.queuestarter.internal.engine.dispatch;
  */
 final class SingleTaskWorkers<T> implements Runnable {
 
-	private final SlotAllocator<T> allocator;
+	private final Dispatcher<T> dispatcher;
 
 	private final TaskRunner<T> runner;
 
-	SingleTaskWorkers(SlotAllocator<T> allocator, TaskRunner<T> runner) {
-		this.allocator = allocator;
+	SingleTaskWorkers(Dispatcher<T> dispatcher, TaskRunner<T> runner) {
+		this.dispatcher = dispatcher;
 		this.runner = runner;
 	}
 
 	/** Main loop of a worker. */
 	@Override
 	public void run() {
-		try (CallGate.Worker worker = this.allocator.workers.enter()) {
-			int slot = next(Slots.NONE, 1);
+		try (CallGate.Worker worker = this.dispatcher.workers.enter()) {
+			int slot = next(Slots.NONE, true);
 			while (slot != Slots.NONE) {
 				boolean isFinished = runTask(slot);
 				worker.callReturned();
-				slot = next(isFinished ? slot : Slots.NONE, 0);
+				slot = next(isFinished ? slot : Slots.NONE, false);
 			}
 		}
 	}
@@ -35,11 +35,11 @@ final class SingleTaskWorkers<T> implements Runnable {
 	 */
 	private boolean runTask(int slot) {
 		try {
-			return this.runner.run(this.allocator.slots.task(slot), slot);
+			return this.runner.run(this.dispatcher.slots.task(slot), slot);
 		}
 		catch (Throwable ex) {
-			this.allocator.callFailed();
-			this.allocator.release(slot);
+			this.dispatcher.workers.callFailed();
+			this.dispatcher.release(slot);
 			throw ex;
 		}
 	}
@@ -47,29 +47,31 @@ final class SingleTaskWorkers<T> implements Runnable {
 	/**
 	 * Releases the slot of the finished task, if any, and takes the next task. If few
 	 * tasks are left, it calls the low-mark listener, so that the consumer adds more.
-	 * @param reservations 1 in the first call of a new worker, which was counted as
-	 * reserved until now; otherwise 0
+	 * @param isNew whether the worker has just started
 	 * @return the slot of the next task, or {@link Slots#NONE}
 	 */
-	private int next(int finishedSlot, int reservations) {
+	private int next(int finishedSlot, boolean isNew) {
 		int slot;
 		int workersToStart;
 		boolean lowMarkReached;
-		this.allocator.lock.lock();
+		this.dispatcher.lock.lock();
 		try {
-			this.allocator.ended(finishedSlot, reservations);
-			TaskQueue<T> queue = this.allocator.mayCall() ? this.allocator.waitingTasks.next() : null;
-			slot = (queue != null) ? this.allocator.take(queue) : Slots.NONE;
-			if (queue != null) {
-				this.allocator.workers.callBegins();
+			this.dispatcher.workers.arrived(isNew);
+			if (finishedSlot != Slots.NONE) {
+				this.dispatcher.free(finishedSlot);
 			}
-			workersToStart = this.allocator.reserveWorkers();
-			lowMarkReached = queue != null && this.allocator.waitingTasks.isAtLowMark(queue);
+			TaskQueue<T> queue = this.dispatcher.mayCall() ? this.dispatcher.waitingTasks.next() : null;
+			slot = (queue != null) ? this.dispatcher.take(queue) : Slots.NONE;
+			if (queue != null) {
+				this.dispatcher.workers.callBegins();
+			}
+			workersToStart = this.dispatcher.reserveWorkers();
+			lowMarkReached = queue != null && this.dispatcher.waitingTasks.isAtLowMark(queue);
 		}
 		finally {
-			this.allocator.lock.unlock();
+			this.dispatcher.lock.unlock();
 		}
-		this.allocator.notifyAndStartWorkers(lowMarkReached, workersToStart);
+		this.dispatcher.notifyAndStartWorkers(lowMarkReached, workersToStart);
 		return slot;
 	}
 

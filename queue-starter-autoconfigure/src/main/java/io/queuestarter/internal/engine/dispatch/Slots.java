@@ -17,13 +17,14 @@ final class Slots<T> {
 	static final int NONE = -1;
 
 	/** Tasks by slot. Written under the lock, read without it. */
-	private volatile AtomicReferenceArray<@Nullable T> tasks;
+	private volatile AtomicReferenceArray<@Nullable T> tasks = new AtomicReferenceArray<>(0);
 
 	/** Queues of the tasks, by slot. */
-	private TaskQueue<T>[] owners;
+	@SuppressWarnings("unchecked")
+	private TaskQueue<T>[] owners = new TaskQueue[0];
 
 	/** Stack of free slots. */
-	private int[] freeSlots;
+	private int[] freeSlots = {};
 
 	/** Number of free slots. */
 	private int free;
@@ -32,25 +33,14 @@ final class Slots<T> {
 	private int limit;
 
 	/** Null if tasks may start at any rate. */
-	private volatile @Nullable RateLimiter<T> rateLimiter;
+	volatile @Nullable RateLimiter<T> rateLimiter;
 
 	private final BacklogShare backlogShare;
 
 	Slots(int size, BacklogShare backlogShare) {
 		this.backlogShare = backlogShare;
-		this.tasks = new AtomicReferenceArray<>(size);
-		this.owners = newOwners(size);
-		this.freeSlots = new int[size];
-		for (int slot = 0; slot < size; slot++) {
-			this.freeSlots[slot] = size - 1 - slot;
-		}
-		this.free = size;
 		this.limit = size;
-	}
-
-	@SuppressWarnings("unchecked")
-	private static <T> TaskQueue<T>[] newOwners(int size) {
-		return new TaskQueue[size];
+		grow(size);
 	}
 
 	int size() {
@@ -103,10 +93,6 @@ final class Slots<T> {
 
 	void limit(int newLimit) {
 		this.limit = newLimit;
-	}
-
-	void rateLimiter(@Nullable RateLimiter<T> limiter) {
-		this.rateLimiter = limiter;
 	}
 
 	/**

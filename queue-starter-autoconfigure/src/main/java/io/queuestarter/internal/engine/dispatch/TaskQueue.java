@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TaskQueue<T> {
 
-	private final SlotAllocator<T> allocator;
+	private final Dispatcher<T> dispatcher;
 
 	/**
 	 * Empty if the dispatcher has tenants, because {@link TenantsInTurn} then holds the
@@ -71,8 +71,8 @@ public final class TaskQueue<T> {
 	/** Number of its tasks that have a slot. */
 	int running;
 
-	TaskQueue(SlotAllocator<T> allocator, int lowMark, boolean regular, Buffer buffer, SlotQuota quota, int rank) {
-		this.allocator = allocator;
+	TaskQueue(Dispatcher<T> dispatcher, int lowMark, boolean regular, Buffer buffer, SlotQuota quota, int rank) {
+		this.dispatcher = dispatcher;
 		this.lowMark = lowMark;
 		this.regular = regular;
 		this.buffer = buffer;
@@ -87,18 +87,24 @@ public final class TaskQueue<T> {
 	 */
 	public void submit(Collection<? extends T> added) {
 		int workersToStart;
-		this.allocator.lock.lock();
+		this.dispatcher.lock.lock();
 		try {
 			if (this.closed || added.isEmpty()) {
 				return;
 			}
-			this.allocator.add(this, added);
-			workersToStart = this.allocator.reserveWorkers();
+			if (this.dispatcher.keyOrdering == null) {
+				this.dispatcher.waitingTasks.add(this, added);
+			}
+			else {
+				this.dispatcher.keyOrdering.enter(this, added);
+				this.dispatcher.signalFollowers();
+			}
+			workersToStart = this.dispatcher.reserveWorkers();
 		}
 		finally {
-			this.allocator.lock.unlock();
+			this.dispatcher.lock.unlock();
 		}
-		this.allocator.workers.start(workersToStart);
+		this.dispatcher.workers.start(workersToStart);
 	}
 
 	/** Adds one task, like {@link #submit(Collection)}. */
@@ -124,7 +130,10 @@ public final class TaskQueue<T> {
 	 * needed if the task finished before its last slot was released.
 	 */
 	public void ended(T task) {
-		this.allocator.ended(task);
+		KeyOrdering<T> keys = this.dispatcher.keyOrdering;
+		if (keys != null) {
+			this.dispatcher.change(() -> keys.ended(task));
+		}
 	}
 
 	/**
@@ -136,35 +145,35 @@ public final class TaskQueue<T> {
 	 * @return the number of tasks that were taken from the end of that list
 	 */
 	public int withdrawFollowers(List<T> tasks, Predicate<T> claim) {
-		return this.allocator.readKeyOrdering((keys) -> keys.withdrawFollowers(tasks, claim));
+		return this.dispatcher.read(this.dispatcher.keyOrdering, (keys) -> keys.withdrawFollowers(tasks, claim), 0);
 	}
 
 	/**
 	 * Whether a task with the key of this one has finished while it waited for that key.
 	 */
 	public boolean hasFinishedFollower(T task) {
-		return this.allocator.readKeyOrdering((keys) -> keys.hasFinishedFollower(task) ? 1 : 0) > 0;
+		return this.dispatcher.read(this.dispatcher.keyOrdering, (keys) -> keys.hasFinishedFollower(task), false);
 	}
 
 	/** Whether another task owns the key of this one, also during a pause. */
 	public boolean isFollower(T task) {
-		return this.allocator.readKeyOrdering((keys) -> keys.isFollower(task) ? 1 : 0) > 0;
+		return this.dispatcher.read(this.dispatcher.keyOrdering, (keys) -> keys.isFollower(task), false);
 	}
 
 	/** The task of this queue that gets a slot next, or {@code null} if none waits. */
 	public @Nullable T first() {
-		this.allocator.lock.lock();
+		this.dispatcher.lock.lock();
 		try {
-			return this.allocator.waitingTasks.first(this);
+			return this.dispatcher.waitingTasks.first(this);
 		}
 		finally {
-			this.allocator.lock.unlock();
+			this.dispatcher.lock.unlock();
 		}
 	}
 
 	/** Number of tasks that wait for a slot, or for the limit of their tenant. */
 	public int waiting() {
-		return this.allocator.locked(() -> this.allocator.waitingTasks.size(this));
+		return this.dispatcher.locked(() -> this.dispatcher.waitingTasks.size(this));
 	}
 
 	/**
@@ -172,18 +181,12 @@ public final class TaskQueue<T> {
 	 * limit do not count.
 	 */
 	public int buffered() {
-		return this.allocator.locked(() -> this.allocator.waitingTasks.sizeBelowLimit(this));
+		return this.dispatcher.locked(() -> this.dispatcher.waitingTasks.sizeBelowLimit(this));
 	}
 
 	/** The first reason that keeps a submitted task from getting a slot. */
 	public Obstacle obstacle(T task) {
-		this.allocator.lock.lock();
-		try {
-			return this.paused ? Obstacle.PAUSE : this.allocator.obstacle(task);
-		}
-		finally {
-			this.allocator.lock.unlock();
-		}
+		return this.dispatcher.lock.get(() -> this.paused ? Obstacle.PAUSE : this.dispatcher.obstacle(task));
 	}
 
 	/**
@@ -191,15 +194,13 @@ public final class TaskQueue<T> {
 	 * @param shouldDrop selects the tasks to drop; called under the lock
 	 */
 	public void drop(Predicate<? super T> shouldDrop) {
-		this.allocator.change(() -> this.allocator.waitingTasks.drop(this, shouldDrop));
+		this.dispatcher.change(() -> this.dispatcher.waitingTasks.drop(this, shouldDrop));
 	}
 
 	/** Pauses or continues the queue. Its running tasks continue. */
 	public void pause(boolean isPaused) {
 		if (isPaused != this.paused) {
-			AtomicBoolean lowMarkReached = new AtomicBoolean();
-			this.allocator.change(() -> lowMarkReached.set(this.allocator.waitingTasks.pause(this, isPaused)));
-			this.allocator.notifyAndStartWorkers(lowMarkReached.get(), 0);
+			changeAndNotify(() -> this.dispatcher.waitingTasks.pause(this, isPaused));
 		}
 	}
 
@@ -219,7 +220,7 @@ public final class TaskQueue<T> {
 	 */
 	public void yieldToOthers(boolean isYielding) {
 		if (isYielding != this.yields) {
-			this.allocator.change(() -> this.allocator.waitingTasks.yieldToOthers(this, isYielding));
+			this.dispatcher.change(() -> this.dispatcher.waitingTasks.yieldToOthers(this, isYielding));
 		}
 	}
 
@@ -227,12 +228,35 @@ public final class TaskQueue<T> {
 	 * Closes the queue and drops its waiting tasks. Running tasks continue.
 	 */
 	public void close() {
-		this.allocator.close(this);
+		changeAndNotify(() -> {
+			if (this.dispatcher.keyOrdering != null) {
+				this.dispatcher.keyOrdering.closed(this);
+			}
+			this.closed = true;
+			this.dispatcher.waitingTasks.drop(this, (task) -> true);
+		});
+	}
+
+	/**
+	 * Makes a change under the lock, and calls the listener if that brings the buffer to
+	 * its low mark. Workers may start even if tasks have left, because those may have
+	 * kept tasks of a lower priority out of the slots that are reserved for small
+	 * tenants.
+	 */
+	private void changeAndNotify(Runnable change) {
+		AtomicBoolean lowMarkReached = new AtomicBoolean();
+		int workersToStart = this.dispatcher.locked(() -> {
+			int before = this.dispatcher.buffered();
+			change.run();
+			lowMarkReached.set(this.dispatcher.waitingTasks.hasFallenToLowMark(before));
+			return this.dispatcher.reserveWorkers();
+		});
+		this.dispatcher.notifyAndStartWorkers(lowMarkReached.get(), workersToStart);
 	}
 
 	/** Whether tasks with the same key run one after the other. */
 	public boolean isOrdered() {
-		return this.allocator.isOrdered();
+		return this.dispatcher.isOrdered();
 	}
 
 	/** Whether one of its tasks could start, given a slot. */

@@ -168,11 +168,6 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 	}
 
 	@Override
-	void add(TaskQueue<T> queue, Collection<? extends T> tasks) {
-		tasks.forEach((task) -> add(queue, task));
-	}
-
-	@Override
 	void add(TaskQueue<T> queue, T task) {
 		Content<T> content = this.contents.computeIfAbsent(queue, (same) -> new Content<>());
 		TenantTasks<T> tenantTasks = content.byTenant.computeIfAbsent(tenantOf(task),

@@ -51,7 +51,9 @@ abstract sealed class WaitingTasks<T> permits QueuesInTurn, TenantsInTurn {
 		this.lowMark = lowMark;
 	}
 
-	abstract void add(TaskQueue<T> queue, Collection<? extends T> tasks);
+	void add(TaskQueue<T> queue, Collection<? extends T> tasks) {
+		tasks.forEach((task) -> add(queue, task));
+	}
 
 	abstract void add(TaskQueue<T> queue, T task);
 
@@ -140,9 +142,7 @@ abstract sealed class WaitingTasks<T> permits QueuesInTurn, TenantsInTurn {
 		}
 	}
 
-	/** Pauses or continues a queue. Returns whether the low mark was reached. */
-	final boolean pause(TaskQueue<T> queue, boolean isPaused) {
-		int before = this.buffered;
+	final void pause(TaskQueue<T> queue, boolean isPaused) {
 		if (isPaused && !queue.paused) {
 			include(queue, false);
 			queue.paused = true;
@@ -151,17 +151,9 @@ abstract sealed class WaitingTasks<T> permits QueuesInTurn, TenantsInTurn {
 			queue.paused = false;
 			include(queue, true);
 		}
-		return hasFallenToLowMark(before);
 	}
 
-	/** Drops all tasks of a queue. Returns whether the low mark was reached. */
-	final boolean clear(TaskQueue<T> queue) {
-		int before = this.buffered;
-		drop(queue, (task) -> true);
-		return hasFallenToLowMark(before);
-	}
-
-	private boolean hasFallenToLowMark(int before) {
+	final boolean hasFallenToLowMark(int before) {
 		return before > this.lowMark && this.buffered <= this.lowMark;
 	}
 

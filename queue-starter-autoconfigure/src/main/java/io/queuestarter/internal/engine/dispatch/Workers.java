@@ -80,13 +80,29 @@ final class Workers {
 		this.gate.callBegins();
 	}
 
-	void callEnded() {
-		this.calls--;
+	/**
+	 * A worker asks for its next call.
+	 * @param isNew whether it was reserved until now; otherwise its last call has
+	 * returned
+	 */
+	void arrived(boolean isNew) {
+		if (isNew) {
+			this.reserved--;
+		}
+		else {
+			this.calls--;
+		}
 	}
 
-	/** Removes the reservations of workers that now run, or could not be started. */
-	void removeReservations(int reservations) {
-		this.reserved -= reservations;
+	/** A call has thrown, which ends its worker. Called without the lock. */
+	void callFailed() {
+		this.lock.lock();
+		try {
+			this.calls--;
+		}
+		finally {
+			this.lock.unlock();
+		}
 	}
 
 	/** Starts reserved workers. Called without the lock. */
@@ -102,7 +118,7 @@ final class Workers {
 			if (started < count) {
 				this.lock.lock();
 				try {
-					removeReservations(count - started);
+					this.reserved -= count - started;
 				}
 				finally {
 					this.lock.unlock();

@@ -54,7 +54,7 @@ class RateLimiterTests {
 		}, () -> {
 		});
 		RateLimiter<Integer> throttle = new RateLimiter<>(rate, (task) -> task, 0);
-		throttle.attach(dispatcher);
+		dispatcher.limitRate(throttle);
 		dispatcher.open(0).submit(Collections.nCopies(tasks, 20));
 		return throttle;
 	}

@@ -49,14 +49,9 @@ public final class Rates {
 	public synchronized @Nullable Runnable limit(Dispatcher<Delivery> dispatcher, Limits lane) {
 		Limit limit = (lane.rate().records() != null || lane.rate().size() != null) ? limitOf(lane) : null;
 		Map<Dispatcher<Delivery>, Limit> changed = new LinkedHashMap<>(this.limits);
-		Limit before = (limit != null) ? changed.put(dispatcher, limit) : changed.remove(dispatcher);
+		changed.compute(dispatcher, (same, before) -> limit);
 		this.limits = changed;
-		if (before != null && !before.equals(limit)) {
-			before.limiter().detach(dispatcher, (limit != null) ? limit.limiter() : null);
-		}
-		else if (before == null && limit != null) {
-			limit.limiter().attach(dispatcher);
-		}
+		dispatcher.limitRate((limit != null) ? limit.limiter() : null);
 		return (limit != null) ? () -> refill(limit) : null;
 	}
 
