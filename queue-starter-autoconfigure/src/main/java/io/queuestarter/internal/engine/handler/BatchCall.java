@@ -39,7 +39,7 @@ import io.queuestarter.internal.engine.handler.pool.PoolUser;
  *
  * The lock ensures that the interrupt does not hit the worker's next call.
  */
-final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.Call {
+final class BatchCall extends TransactionGuard.Call implements HandlerCall, Acknowledgment {
 
 	private final List<Attempt> attempts;
 

@@ -20,7 +20,7 @@ import io.queuestarter.internal.engine.handler.pool.CallPermits;
  * same MDC to another thread, such as one that reports an asynchronous result.
  * <em>Thread-safe</em>, except that only the worker opens and closes it.
  */
-final class HandlerScope implements AttemptScope, TransactionGuard.Call {
+final class HandlerScope extends TransactionGuard.Call implements AttemptScope {
 
 	private final HandlerEnvironment environment;
 

@@ -36,11 +36,6 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 
 	private static final ThreadLocal<@Nullable Call> CURRENT = new ThreadLocal<>();
 
-	/**
-	 * Name of the call's last transaction, if that was rolled back.
-	 */
-	private static final ThreadLocal<@Nullable String> ROLLED_BACK = new ThreadLocal<>();
-
 	/** Whether the application has a transaction manager. */
 	private static volatile boolean hasTransactionManager;
 
@@ -48,7 +43,6 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 	static void set(@Nullable Call call) {
 		if (hasTransactionManager) {
 			CURRENT.set(call);
-			ROLLED_BACK.set(null);
 			if (call == null) {
 				PoolGuard.callEnded();
 			}
@@ -66,7 +60,8 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 	 * another method, or in a {@code TransactionTemplate}, does not count.
 	 */
 	static boolean isRolledBack(Object bean, Method method) {
-		String name = hasTransactionManager ? ROLLED_BACK.get() : null;
+		Call call = hasTransactionManager ? CURRENT.get() : null;
+		String name = (call != null) ? call.rolledBackName : null;
 		return name != null
 				&& name.equals(ClassUtils.getQualifiedMethodName(method, AopProxyUtils.ultimateTargetClass(bean)));
 	}
@@ -136,7 +131,7 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 	}
 
 	private static boolean needsRollbackCheck(@Nullable Call call, TransactionExecution transaction) {
-		return call != null && !(call instanceof CallAllowingHiddenRollback) && !transaction.isReadOnly();
+		return call != null && !call.allowsHiddenRollback && !transaction.isReadOnly();
 	}
 
 	@Override
@@ -155,7 +150,7 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 		AfterCommit.ended(transaction, committed);
 		Call call = CURRENT.get();
 		if (call != null) {
-			ROLLED_BACK.set(committed ? null : transaction.getTransactionName());
+			call.rolledBackName = committed ? null : transaction.getTransactionName();
 			call.transactionEnded(committed);
 		}
 	}
@@ -168,7 +163,7 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 	public static void allowHiddenRollback() {
 		Call call = hasTransactionManager ? CURRENT.get() : null;
 		if (call != null) {
-			CURRENT.set(new CallAllowingHiddenRollback(call));
+			call.allowsHiddenRollback = true;
 		}
 	}
 
@@ -190,46 +185,33 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 		}
 	}
 
-	private record CallAllowingHiddenRollback(Call call) implements Call {
-
-		@Override
-		public boolean isCutOff() {
-			return this.call.isCutOff();
-		}
-
-		@Override
-		public CallPermits newPermits() {
-			return this.call.newPermits();
-		}
-
-		@Override
-		public void transactionEnded(boolean committed) {
-			this.call.transactionEnded(committed);
-		}
-
-	}
-
 	/**
 	 * A handler call that may use transactions.
 	 */
-	interface Call {
+	abstract static class Call {
+
+		/** Worker thread only; name of its last transaction, if that was rolled back. */
+		private @Nullable String rolledBackName;
+
+		/** Worker thread only. */
+		private boolean allowsHiddenRollback;
 
 		/** Whether all its attempts were ended by a timeout or cancellation. */
-		boolean isCutOff();
+		abstract boolean isCutOff();
 
 		/** Whether the handler has asked for a retry, or has rejected its record. */
-		default boolean hasReportedFailure() {
+		boolean hasReportedFailure() {
 			return false;
 		}
 
 		/** Called before the first transaction that needs a connection. */
-		CallPermits newPermits();
+		abstract CallPermits newPermits();
 
 		/**
 		 * A transaction of this call has ended. After a rollback, a batch that fails for
 		 * one record no longer counts its other records as processed.
 		 */
-		default void transactionEnded(boolean committed) {
+		void transactionEnded(boolean committed) {
 		}
 
 	}
