@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.IntStream;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
@@ -51,7 +50,7 @@ final class BatchCall extends TransactionGuard.Call implements HandlerCall, Ackn
 
 	private final CallSends callSends = new CallSends(this);
 
-	private final ReentrantLock lock = new ReentrantLock();
+	private final Object lock = new Object();
 
 	/** Thread that runs the handler. */
 	@GuardedBy("lock")
@@ -91,12 +90,8 @@ final class BatchCall extends TransactionGuard.Call implements HandlerCall, Ackn
 
 	/** The calling thread starts the call. */
 	void enter() {
-		this.lock.lock();
-		try {
+		synchronized (this.lock) {
 			this.worker = Thread.currentThread();
-		}
-		finally {
-			this.lock.unlock();
 		}
 		TransactionGuard.set(this);
 		this.callSends.enter();
@@ -106,12 +101,8 @@ final class BatchCall extends TransactionGuard.Call implements HandlerCall, Ackn
 
 	/** The calling thread has finished the call. Clears its interrupt flag. */
 	void leave() {
-		this.lock.lock();
-		try {
+		synchronized (this.lock) {
 			this.worker = null;
-		}
-		finally {
-			this.lock.unlock();
 		}
 		Thread.interrupted();
 		TransactionGuard.set(null);
@@ -193,8 +184,7 @@ final class BatchCall extends TransactionGuard.Call implements HandlerCall, Ackn
 	 */
 	private void cancelled() {
 		Runnable action;
-		this.lock.lock();
-		try {
+		synchronized (this.lock) {
 			if (!areAllCancelledOrDecided()) {
 				return;
 			}
@@ -203,9 +193,6 @@ final class BatchCall extends TransactionGuard.Call implements HandlerCall, Ackn
 			}
 			action = this.cancellation;
 			this.cancellation = null;
-		}
-		finally {
-			this.lock.unlock();
 		}
 		if (action != null) {
 			action.run();
@@ -233,12 +220,8 @@ final class BatchCall extends TransactionGuard.Call implements HandlerCall, Ackn
 
 	@Override
 	public void onCancel(Runnable action) {
-		this.lock.lock();
-		try {
+		synchronized (this.lock) {
 			this.cancellation = action;
-		}
-		finally {
-			this.lock.unlock();
 		}
 		if (this.attempts.stream().anyMatch(Attempt::isCancelled)) {
 			cancelled();
@@ -315,12 +298,8 @@ final class BatchCall extends TransactionGuard.Call implements HandlerCall, Ackn
 	}
 
 	private boolean isOnWorker() {
-		this.lock.lock();
-		try {
+		synchronized (this.lock) {
 			return this.worker == Thread.currentThread();
-		}
-		finally {
-			this.lock.unlock();
 		}
 	}
 

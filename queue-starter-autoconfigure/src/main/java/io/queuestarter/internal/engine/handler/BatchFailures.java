@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Map;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.listener.BatchListenerFailedException;
 
 import io.queuestarter.QueueBatchException;
@@ -92,16 +91,13 @@ record BatchFailures(Map<Integer, Throwable> named, int reached) {
 
 	private static int indexOf(ConsumerRecord<?, ?> record, List<Attempt> records) {
 		for (int index = 0; index < records.size(); index++) {
-			if (isSame(record, RecordDecoder.asSent(records.get(index)))) {
+			ConsumerRecord<?, ?> sent = RecordDecoder.asSent(records.get(index));
+			if (record.offset() == sent.offset() && record.partition() == sent.partition()
+					&& record.topic().equals(sent.topic())) {
 				return index;
 			}
 		}
 		return -1;
-	}
-
-	private static boolean isSame(ConsumerRecord<?, ?> record, @Nullable ConsumerRecord<?, ?> other) {
-		return other != null && record.offset() == other.offset() && record.partition() == other.partition()
-				&& record.topic().equals(other.topic());
 	}
 
 }
