@@ -14,23 +14,12 @@ import io.queuestarter.internal.engine.handler.decode.NullablePayloads;
  * asynchronous results before their record is settled, and pass tombstones to nullable
  * parameters. An {@code @Async} method without such a result runs directly on the queue's
  * worker.
+ *
+ * @param delegate creates the methods that resolve arguments
+ * @param transactions the application's Kafka transactions, or {@code null}
  */
-public final class AnsweringHandlerMethodFactory implements MessageHandlerMethodFactory {
-
-	private final MessageHandlerMethodFactory delegate;
-
-	private final @Nullable SendTransactionLimiter transactions;
-
-	/**
-	 * Creates a factory.
-	 * @param delegate creates the methods that resolve arguments
-	 * @param transactions the application's Kafka transactions, or {@code null}
-	 */
-	public AnsweringHandlerMethodFactory(MessageHandlerMethodFactory delegate,
-			@Nullable SendTransactionLimiter transactions) {
-		this.transactions = transactions;
-		this.delegate = delegate;
-	}
+public record AnsweringHandlerMethodFactory(MessageHandlerMethodFactory delegate,
+		@Nullable SendTransactionLimiter transactions) implements MessageHandlerMethodFactory {
 
 	@Override
 	public InvocableHandlerMethod createInvocableHandlerMethod(Object bean, Method method) {

@@ -81,16 +81,19 @@ enum ResultKind {
 
 	private static ResultKind of(Class<?> type, Method method) {
 		requireAwaitable(type, method);
-		if (isMono(type)) {
+		ResultKind kind = ofType(type);
+		return (kind == RETURN && takesAcknowledgment(method)) ? ACKNOWLEDGMENT : kind;
+	}
+
+	/** The kind of a type that reports its own completion, or else {@link #RETURN}. */
+	private static ResultKind ofType(Class<?> type) {
+		if (REACTOR && Reactor.isMono(type)) {
 			return MONO;
-		}
-		if (CompletionStage.class.isAssignableFrom(type)) {
-			return STAGE;
 		}
 		if (Coroutines.canAwait(type)) {
 			return JOB;
 		}
-		return takesAcknowledgment(method) ? ACKNOWLEDGMENT : RETURN;
+		return CompletionStage.class.isAssignableFrom(type) ? STAGE : RETURN;
 	}
 
 	/**
@@ -99,7 +102,7 @@ enum ResultKind {
 	 * work can report its end.
 	 */
 	private static void requireAwaitable(Class<?> type, Method method) {
-		if (isMono(type) || CompletionStage.class.isAssignableFrom(type) || Coroutines.canAwait(type)) {
+		if (ofType(type) != RETURN) {
 			return;
 		}
 		boolean isDetached = DetachedWork.isBaseType(type) || Coroutines.isJob(type);
@@ -125,8 +128,7 @@ enum ResultKind {
 	static boolean mayContainWork(Method method) {
 		Class<?> type = ResultContainers.elementType(ResolvableType.forMethodReturnType(method));
 		return type.isAssignableFrom(Thread.class) || DetachedWork.isImplementedBy(type)
-				|| Future.class.isAssignableFrom(type) || CompletionStage.class.isAssignableFrom(type) || isStream(type)
-				|| Coroutines.canAwait(type);
+				|| Future.class.isAssignableFrom(type) || ofType(type) != RETURN || isStream(type);
 	}
 
 	static boolean takesAcknowledgment(Method method) {
@@ -141,18 +143,13 @@ enum ResultKind {
 		if (this != RETURN || result == null) {
 			return this;
 		}
-		if (isMono(result.getClass())) {
-			return MONO;
+		ResultKind kind = ofType(result.getClass());
+		if (kind != RETURN) {
+			return kind;
 		}
-		if (Coroutines.canAwait(result.getClass())) {
-			return JOB;
-		}
-		if (!(result instanceof CompletionStage) && isStream(result.getClass())) {
+		if (isStream(result.getClass())) {
 			throw new IllegalStateException(
 					"The handler returned a Flux or Flow, which a queue does not run; return a Mono");
-		}
-		if (result instanceof CompletionStage) {
-			return STAGE;
 		}
 		if (result instanceof Future) {
 			return PLAIN_FUTURE;
@@ -219,10 +216,6 @@ enum ResultKind {
 		whole.whenComplete((value,
 				error) -> Stream.of(parts).filter((part) -> !part.isDone()).forEach((part) -> part.cancel(true)));
 		return whole;
-	}
-
-	private static boolean isMono(Class<?> type) {
-		return REACTOR && Reactor.isMono(type);
 	}
 
 	/** Loaded only if Reactor is on the classpath. */
