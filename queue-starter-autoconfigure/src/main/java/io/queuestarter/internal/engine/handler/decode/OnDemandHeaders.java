@@ -3,6 +3,7 @@ package io.queuestarter.internal.engine.handler.decode;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.messaging.MessageHeaders;
@@ -21,15 +22,15 @@ final class OnDemandHeaders extends MessageHeaders {
 	private static final Long NO_TIMESTAMP = -1L;
 
 	/**
-	 * Volatile; a {@link Source}, or the headers. Concurrent first reads may create the
-	 * headers twice, with the same content.
+	 * Volatile; a supplier of the headers, or the headers. Concurrent first reads may
+	 * create the headers twice, with the same content.
 	 */
 	private transient volatile Object state;
 
 	/** Volatile; set before the handler gets these headers. */
 	private transient volatile @Nullable AcknowledgmentHeader withheld;
 
-	OnDemandHeaders(Source source) {
+	OnDemandHeaders(Supplier<MessageHeaders> source) {
 		super(null, ID_VALUE_NONE, NO_TIMESTAMP);
 		this.state = source;
 	}
@@ -51,8 +52,9 @@ final class OnDemandHeaders extends MessageHeaders {
 
 	private MessageHeaders delegate() {
 		Object current = this.state;
-		if (current instanceof Source source) {
-			current = (this.withheld != null) ? AcknowledgmentHeader.without(source.make()) : source.make();
+		if (current instanceof Supplier<?> source) {
+			MessageHeaders made = (MessageHeaders) source.get();
+			current = (this.withheld != null) ? AcknowledgmentHeader.without(made) : made;
 			this.state = current;
 		}
 		return (MessageHeaders) current;
@@ -128,16 +130,6 @@ final class OnDemandHeaders extends MessageHeaders {
 	/** Serialized as plain message headers. */
 	private Object writeReplace() {
 		return delegate();
-	}
-
-	/**
-	 * Creates the headers.
-	 */
-	@FunctionalInterface
-	interface Source {
-
-		MessageHeaders make();
-
 	}
 
 }

@@ -44,8 +44,6 @@ public final class OnDemandMessageConverter extends MessagingMessageConverter im
 
 	private final MessagingMessageConverter headerMapping = new MessagingMessageConverter();
 
-	private final @Nullable JsonPayloads json;
-
 	private final ValueReader values;
 
 	private final @Nullable Supplier<TypeRule> rule;
@@ -68,7 +66,6 @@ public final class OnDemandMessageConverter extends MessagingMessageConverter im
 	}
 
 	private OnDemandMessageConverter(ValueReader values, @Nullable Supplier<TypeRule> rule) {
-		this.json = values.json();
 		this.values = values;
 		this.rule = rule;
 	}
@@ -120,11 +117,12 @@ public final class OnDemandMessageConverter extends MessagingMessageConverter im
 	}
 
 	private boolean isValidTypeMap(byte @Nullable [] value) {
-		if (value == null || this.json == null) {
+		JsonPayloads json = this.values.json();
+		if (value == null || json == null) {
 			return value != null;
 		}
 		try {
-			return this.json.read(value, Map.class) instanceof Map<?, ?> types
+			return json.read(value, Map.class) instanceof Map<?, ?> types
 					&& types.values().stream().allMatch(String.class::isInstance);
 		}
 		catch (Exception ex) {

@@ -16,37 +16,17 @@ import io.queuestarter.internal.engine.delivery.headers.Schedule;
  * Deserializes a polled record for its handler. The application gets only copies of key,
  * value and headers, so it cannot change what a retry or dead letter will contain.
  * <em>Thread-safe.</em>
+ *
+ * @param allowsTrailingText whether a JSON deserializer may ignore what follows the first
+ * value
+ * @param correctsNames whether a JSON deserializer also reads misnamed fields
+ * @param isPlain see {@link #plain()}
  */
-public final class RecordDecoder {
+public record RecordDecoder(PartDecoder keys, PartDecoder values, boolean allowsTrailingText, boolean correctsNames,
+		boolean isPlain) {
 
-	private final PartDecoder keys;
-
-	private final PartDecoder values;
-
-	/** See {@link #plain()}. */
-	private final boolean isPlain;
-
-	private final boolean allowsTrailingText;
-
-	private final boolean correctsNames;
-
-	/**
-	 * Creates a decoder.
-	 * @param allowsTrailingText whether a JSON deserializer may ignore what follows the
-	 * first value
-	 * @param correctsNames whether a JSON deserializer also reads misnamed fields
-	 */
 	public RecordDecoder(PartDecoder keys, PartDecoder values, boolean allowsTrailingText, boolean correctsNames) {
 		this(keys, values, allowsTrailingText, correctsNames, false);
-	}
-
-	private RecordDecoder(PartDecoder keys, PartDecoder values, boolean allowsTrailingText, boolean correctsNames,
-			boolean isPlain) {
-		this.correctsNames = correctsNames;
-		this.allowsTrailingText = allowsTrailingText;
-		this.isPlain = isPlain;
-		this.keys = keys;
-		this.values = values;
 	}
 
 	/**
@@ -88,14 +68,6 @@ public final class RecordDecoder {
 	public boolean mayLeaveJson() {
 		return this.values.uses(StringDeserializer.class) || this.values.uses(ByteArrayDeserializer.class)
 				|| this.values.uses(ErrorHandlingDeserializer.class);
-	}
-
-	PartDecoder keys() {
-		return this.keys;
-	}
-
-	PartDecoder values() {
-		return this.values;
 	}
 
 	/**

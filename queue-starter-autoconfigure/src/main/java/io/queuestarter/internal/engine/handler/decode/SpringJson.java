@@ -63,9 +63,13 @@ final class SpringJson {
 				: null;
 	}
 
-	/** Returns null unless Spring Kafka has written the method that reads. */
+	/**
+	 * Returns null unless Spring Kafka has written the method that reads. A subclass that
+	 * overrides it may read another format, such as one JSON value for each line.
+	 */
 	static @Nullable SpringJson of(@Nullable Method read) {
-		return (read != null && TrailingText.isReadBySpring(read)) ? new SpringJson(read.getDeclaringClass()) : null;
+		return (read != null && TrailingText.isSpringsReader(read.getDeclaringClass()))
+				? new SpringJson(read.getDeclaringClass()) : null;
 	}
 
 	private static @Nullable Field field(Class<?> reader, String name) {

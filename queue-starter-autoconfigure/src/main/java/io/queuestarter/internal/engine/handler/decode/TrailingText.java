@@ -1,10 +1,8 @@
 package io.queuestarter.internal.engine.handler.decode;
 
-import java.lang.reflect.Method;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
 
-import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.support.converter.ConversionException;
 
 /**
@@ -22,14 +20,6 @@ final class TrailingText {
 	private static final Pattern LITERAL = Pattern.compile("-?\\d[\\d.eE+-]*|true|false|null");
 
 	private TrailingText() {
-	}
-
-	/**
-	 * Whether Spring Kafka has written a method that reads JSON. A subclass that
-	 * overrides it may read another format, such as one JSON value for each line.
-	 */
-	static boolean isReadBySpring(@Nullable Method method) {
-		return method != null && isSpringsReader(method.getDeclaringClass());
 	}
 
 	static boolean isSpringsReader(Class<?> type) {

@@ -4,14 +4,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 import org.apache.kafka.common.header.Headers;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ConcurrentLruCache;
 import org.springframework.util.PatternMatchUtils;
 
 import io.queuestarter.internal.base.context.LenientHeaders;
+import io.queuestarter.internal.base.log.Text;
 
 /**
  * Finds the class for a record's type header. It loads only classes in trusted packages:
@@ -20,10 +24,15 @@ import io.queuestarter.internal.base.context.LenientHeaders;
  */
 final class KnownTypes {
 
+	private static final Logger LOGGER = LoggerFactory.getLogger(KnownTypes.class);
+
 	/** Limits the memory, because senders choose the names freely. */
 	private static final int MAX_CACHED = 1000;
 
 	private static final int MAX_NAME_LENGTH = 500;
+
+	/** Senders choose the names, so there may be any number of unknown ones. */
+	private static final int MAX_WARNINGS = 20;
 
 	private static final List<String> GENERAL_PACKAGES = List.of("java.", "kotlin.", "tools.jackson.",
 			"com.fasterxml.jackson.");
@@ -48,6 +57,8 @@ final class KnownTypes {
 	private final @Nullable SentType defaultType;
 
 	private final ConcurrentLruCache<String, SentType> cache = new ConcurrentLruCache<>(MAX_CACHED, this::find);
+
+	private final Set<String> warned = ConcurrentHashMap.newKeySet();
 
 	KnownTypes(TypeSettings settings, List<Class<?>> parameters) {
 		this.settings = settings;
@@ -87,14 +98,23 @@ final class KnownTypes {
 		return this.cache.get(name);
 	}
 
+	/** Warns once for each type for which the application has no class. */
+	void warnOfUnknown(SentType sent) {
+		if (this.warned.size() < MAX_WARNINGS && this.warned.add(sent.name())) {
+			LOGGER.warn(
+					"Queue '{}' knows no class for the type '{}', so its handler gets these records as they are, "
+							+ "not as objects. Name the class in the consumer property {}, or its package in {}",
+					this.settings.queue(), Text.printable(sent.name()), TypeMapping.PROPERTY,
+					TypeSettings.TRUSTED_PACKAGES);
+		}
+	}
+
 	private SentType find(String name) {
-		Class<?> mapped = this.settings.mapping().classes().get(name);
+		Class<?> mapped = this.settings.mapping()
+			.classes()
+			.getOrDefault(name, this.settings.sentMapping().classes().get(name));
 		if (mapped != null) {
 			return new SentType(name, mapped, false);
-		}
-		Class<?> own = this.settings.sentMapping().classes().get(name);
-		if (own != null) {
-			return new SentType(name, own, false);
 		}
 		return new SentType(name,
 				this.parameters.stream()

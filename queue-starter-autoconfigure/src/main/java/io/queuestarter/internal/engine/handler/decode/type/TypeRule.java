@@ -31,8 +31,6 @@ public final class TypeRule {
 
 	private final KnownTypes known;
 
-	private final TypeWarnings warnings;
-
 	/**
 	 * Creates the rule of one handler.
 	 * @param parameters the payload types of its methods
@@ -41,7 +39,6 @@ public final class TypeRule {
 	public TypeRule(TypeSettings settings, List<Type> parameters, boolean isView) {
 		this.isView = isView;
 		this.known = new KnownTypes(settings, parameters.stream().<Class<?>>map(TypeRule::expectedBy).toList());
-		this.warnings = new TypeWarnings(settings);
 	}
 
 	/**
@@ -69,7 +66,7 @@ public final class TypeRule {
 	 * may be meant for the record.
 	 */
 	public void warnOfUnknown(SentType sent) {
-		this.warnings.unknown(sent);
+		this.known.warnOfUnknown(sent);
 	}
 
 	/**
@@ -86,7 +83,7 @@ public final class TypeRule {
 		Class<?> type = sent.known();
 		if (type == null) {
 			if (expected == Object.class || expected == Serializable.class) {
-				this.warnings.unknown(sent);
+				this.known.warnOfUnknown(sent);
 			}
 		}
 		else if (type == String.class && expected.isAssignableFrom(type)) {
