@@ -30,16 +30,12 @@ public interface JsonPayloads {
 	 * {@code ACCEPT_FLOAT_AS_INT}. It also refuses text after the first value, unless the
 	 * application disables {@code FAIL_ON_TRAILING_TOKENS}.
 	 */
-	default @Nullable Object readStrictly(byte[] json, Type type) throws Exception {
-		return read(json, type);
-	}
+	@Nullable Object readStrictly(byte[] json, Type type) throws Exception;
 
 	/**
 	 * Throws like {@link #readStrictly}, but takes a number such as 25.0 for a whole one.
 	 */
-	default void checkFractions(byte[] json, Type type) throws Exception {
-		readStrictly(json, type);
-	}
+	void checkFractions(byte[] json, Type type) throws Exception;
 
 	/**
 	 * Whether a number with a decimal point or an exponent may stand for a whole one. A
@@ -57,9 +53,7 @@ public interface JsonPayloads {
 	 * @return the names and indexes that lead to it; empty for the whole value, and
 	 * {@code null} if the JSON is malformed
 	 */
-	default @Nullable List<Object> fieldOf(Exception error) {
-		return null;
-	}
+	@Nullable List<Object> fieldOf(Exception error);
 
 	/**
 	 * One element of {@link #fieldOf}. The key of a map or of a {@code @JsonAnySetter} is
@@ -72,19 +66,14 @@ public interface JsonPayloads {
 			return (name != null) ? name : index;
 		}
 		Class<?> type = (container instanceof Class<?> given) ? given : container.getClass();
-		FieldNames names = fieldNames();
-		return (Map.class.isAssignableFrom(type) || (names != null && names.takesAsKey(type, name))) ? "*" : name;
+		return (Map.class.isAssignableFrom(type) || fieldNames().takesAsKey(type, name)) ? "*" : name;
 	}
 
-	/** The application's mapper bean, or null if it is unknown. */
-	default @Nullable Object mapper() {
-		return null;
-	}
+	/** The application's mapper bean. */
+	Object mapper();
 
-	/** Corrects misnamed fields for this mapper, or is null if it is not Jackson's. */
-	default @Nullable FieldNames fieldNames() {
-		return null;
-	}
+	/** Corrects misnamed fields for this mapper. */
+	FieldNames fieldNames();
 
 	/** Writes a payload as JSON in UTF-8. */
 	byte[] write(Object payload) throws Exception;

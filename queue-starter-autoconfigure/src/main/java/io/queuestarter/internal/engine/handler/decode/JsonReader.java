@@ -8,8 +8,6 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.support.converter.ConversionException;
 
-import io.queuestarter.internal.engine.handler.decode.fields.FieldNames;
-
 /**
  * Reads JSON without silently cutting off fractions: an {@code int} accepts 25.0, but not
  * 25.99. Jackson can only accept both or refuse both. So the JSON is first read strictly.
@@ -23,13 +21,8 @@ record JsonReader(JsonPayloads json, String topic) {
 
 	static final String NOT_UTF8 = "The value is not valid UTF-8. Send JSON in UTF-8, or set the consumer property value.deserializer.encoding, such as to ISO-8859-1";
 
-	@Nullable Object read(byte[] bytes, Type type) throws Exception {
-		FieldNames names = this.json.fieldNames();
-		return readKeepingFractions((names != null) ? names.correct(this.topic, "value", bytes, type, false) : bytes,
-				type);
-	}
-
-	private @Nullable Object readKeepingFractions(byte[] bytes, Type type) throws Exception {
+	@Nullable Object read(byte[] sent, Type type) throws Exception {
+		byte[] bytes = this.json.fieldNames().correct(this.topic, "value", sent, type, false);
 		try {
 			return this.json.readStrictly(bytes, type);
 		}
@@ -67,8 +60,7 @@ record JsonReader(JsonPayloads json, String topic) {
 		StringBuilder path = new StringBuilder();
 		field.forEach((step) -> path
 			.append((step instanceof Integer) ? "[" + step + "]" : (path.isEmpty() ? "" : ".") + step));
-		FieldNames names = this.json.fieldNames();
-		String hint = (names != null) ? names.envelopeIn(text.getBytes(StandardCharsets.UTF_8), type) : null;
+		String hint = this.json.fieldNames().envelopeIn(text.getBytes(StandardCharsets.UTF_8), type);
 		return "The value does not fit " + type.getTypeName() + (field.isEmpty() ? "" : " at field '" + path + "'")
 				+ ((hint != null) ? ". " + hint : "");
 	}
