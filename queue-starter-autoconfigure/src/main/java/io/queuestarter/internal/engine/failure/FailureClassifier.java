@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.QueueBusyException;
 import io.queuestarter.QueueRejectException;
 import io.queuestarter.QueueRetryException;
+import io.queuestarter.handler.UndecodableRecordException;
 import io.queuestarter.internal.engine.copies.DeadLetterReason;
 import io.queuestarter.internal.engine.failure.AttemptFailure.Kind;
 import io.queuestarter.internal.engine.handler.Failures;
@@ -142,7 +143,7 @@ public record FailureClassifier(ExceptionTypes exceptions) {
 		if (isOfBusyResource(error)) {
 			return DeadLetterReason.OUTAGE;
 		}
-		boolean isUndecodable = Failures.isUndecodable(error);
+		boolean isUndecodable = error instanceof UndecodableRecordException;
 		// A conversion or validation error means an unreadable record only if it came
 		// before the call. Afterwards, it is the handler's own exception.
 		if (!isUndecodable && (isCalled || !Failures.isUnprocessable(error))) {

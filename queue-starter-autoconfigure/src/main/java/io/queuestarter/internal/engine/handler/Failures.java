@@ -12,7 +12,6 @@ import org.springframework.messaging.MessageHandlingException;
 import org.springframework.messaging.converter.MessageConversionException;
 import org.springframework.messaging.handler.invocation.MethodArgumentResolutionException;
 
-import io.queuestarter.handler.UndecodableRecordException;
 import io.queuestarter.internal.base.log.Errors;
 
 /**
@@ -57,14 +56,6 @@ public final class Failures {
 		return error instanceof ListenerExecutionFailedException || error instanceof CompletionException
 				|| error instanceof ExecutionException || error instanceof TimestampedException
 				|| (error instanceof IllegalStateException && cause instanceof Error);
-	}
-
-	/**
-	 * Whether an unwrapped exception means that the key or value could not be
-	 * deserialized.
-	 */
-	public static boolean isUndecodable(Throwable error) {
-		return error instanceof UndecodableRecordException;
 	}
 
 	/**

@@ -15,21 +15,12 @@ import io.queuestarter.internal.base.names.JsonEscapes;
  * any bytes, because the mapper decides what is well-formed. So it also follows comments,
  * single quotes and names without quotes, which a mapper may allow. <em>Thread-safe.</em>
  */
-final class JsonText {
+@SuppressWarnings("ArrayRecordComponent") // Never compared
+record JsonText(byte[] bytes) {
 
 	private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
 	private static final long EACH_BYTE = 0x0101010101010101L;
-
-	private final byte[] bytes;
-
-	JsonText(byte[] bytes) {
-		this.bytes = bytes;
-	}
-
-	byte[] bytes() {
-		return this.bytes;
-	}
 
 	/** The byte at an index. Past the end, that is a closing bracket. */
 	byte at(int index) {
