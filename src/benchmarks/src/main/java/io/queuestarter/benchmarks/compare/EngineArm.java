@@ -106,7 +106,7 @@ final class EngineArm implements Arm {
 			PartitionUnblocker unblocker = new PartitionUnblocker(
 					new BacklogStrategies.Settings(Ordering.UNORDERED, Deferring.UNSUPPORTED, false, () -> true),
 					List.of(), new Refetcher(Readers.NONE, 0, 0, 0, new LostRecords(""), TimeSource.SYSTEM),
-					new QueuedSurplus(List.of(), surplus, null), new LogLimit(System::nanoTime), 0);
+					new QueuedSurplus(List.of(), surplus, Stages.NO_COPIES), new LogLimit(System::nanoTime), 0);
 			this.consumer = new ConsumerProxyHandler(
 					() -> ConsumerWiring.wire(this, kafka, Readers.NONE, TimeSource.SYSTEM, signal,
 							this.stages.intake(BYTES, signal::raise), unblocker, OffsetReset.BY_CLIENT))

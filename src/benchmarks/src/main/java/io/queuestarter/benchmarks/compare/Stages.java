@@ -15,6 +15,7 @@ import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.IntakeCounts;
 import io.queuestarter.internal.engine.consumer.intake.IntakeLimits;
 import io.queuestarter.internal.engine.consumer.intake.LaneSorter;
+import io.queuestarter.internal.engine.copies.CopyWriter;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
@@ -43,6 +44,10 @@ final class Stages {
 	/** None. */
 	static final SideTopics SIDE_TOPICS = new SideTopics(null, (topic) -> true);
 
+	static final CopyWriter NO_COPIES = (delivery, failure, destination) -> {
+		throw new IllegalStateException("There is no dead-letter topic");
+	};
+
 	private final int buffer;
 
 	private final Circuits circuits = new Circuits(new OutageSettings("stages", null),
@@ -65,10 +70,8 @@ final class Stages {
 		StuckHandlers stuckHandlers = new StuckHandlers(this.dispatcher, Duration.ofSeconds(5), 1, TimeSource.SYSTEM);
 		this.startCheck = new StartCheck(this.dispatcher, this.circuits, parkedRecords, stuckHandlers, null,
 				new FreezeDetector(TimeSource.SYSTEM), null, null, null);
-		this.settler = new Settler("orders", rule, backoff, new Routes(SIDE_TOPICS, null),
-				(delivery, failure, destination) -> {
-					throw new IllegalStateException("There is no dead-letter topic");
-				}, this.dispatcher, new ConcurrencyLimit(this.dispatcher, false, 0), parkedRecords, stuckHandlers,
+		this.settler = new Settler("orders", rule, backoff, new Routes(SIDE_TOPICS, null), NO_COPIES, this.dispatcher,
+				new ConcurrencyLimit(this.dispatcher, false, 0), parkedRecords, stuckHandlers,
 				new Outcomes(List.of(), new RecordJournal()), TimeSource.SYSTEM, (error) -> {
 					throw new IllegalStateException(error);
 				});
