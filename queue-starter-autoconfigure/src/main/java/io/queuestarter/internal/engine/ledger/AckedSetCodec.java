@@ -462,9 +462,7 @@ public final class AckedSetCodec {
 		char letter = header.letter((encoding == this.bitmap) ? BITMAP : RUNS);
 		int sum = this.checksum.of(header.watermark(), Checksum.kindOf(letter, header.prefix()), encoding.content,
 				CHECKSUM_BYTES, encoding.length);
-		for (int i = 0; i < CHECKSUM_BYTES; i++) {
-			encoding.content[i] = (byte) (sum >>> (Integer.SIZE - Byte.SIZE * (i + 1)));
-		}
+		ByteBuffer.wrap(encoding.content).putInt(sum);
 		return header.prefix() + letter + BASE64.encodeToString(Arrays.copyOf(encoding.content, encoding.length));
 	}
 

@@ -1,5 +1,6 @@
 package io.queuestarter.internal.engine.ledger;
 
+import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -59,7 +60,7 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark, L
 			return read(watermark, metadata.substring(0, mark), metadata.charAt(mark),
 					Base64.getUrlDecoder().decode(metadata.substring(mark + 1)));
 		}
-		catch (IllegalArgumentException | ArithmeticException ex) {
+		catch (IllegalArgumentException | ArithmeticException | BufferUnderflowException ex) {
 			return Optional.empty();
 		}
 	}
@@ -76,16 +77,16 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark, L
 	private static Optional<AckedSetText> read(long watermark, String prefix, char letter, byte[] body) {
 		boolean hasKeys = hasKeys(prefix);
 		int start = AckedSetCodec.CHECKSUM_BYTES;
-		if (body.length <= start || ByteBuffer.wrap(body).getInt() != new AckedSetCodec.Checksum().of(watermark,
+		ByteBuffer reader = ByteBuffer.wrap(body);
+		if (body.length <= start || reader.getInt() != new AckedSetCodec.Checksum().of(watermark,
 				AckedSetCodec.Checksum.kindOf(letter, prefix), body, start, body.length)) {
 			return Optional.empty();
 		}
-		Reader reader = new Reader(body, start);
-		long first = reader.readVarint();
+		long first = readVarint(reader);
 		long startedEnd = Math.addExact(watermark, PartitionStamp.unpackStartedCount(first));
 		OwnerMark mark = Character.isUpperCase(letter) ? readMark(watermark, reader)
-				: reader.wasPadded(start) ? CrashMark.START : CrashMark.NONE;
-		long front = hasKeys ? Math.addExact(watermark, reader.readVarint()) : watermark;
+				: wasPadded(reader, start) ? CrashMark.START : CrashMark.NONE;
+		long front = hasKeys ? Math.addExact(watermark, readVarint(reader)) : watermark;
 		List<DeferredKey> keys = hasKeys ? readKeys(watermark, prefix, reader) : List.of();
 		List<Long> gapEnds = new ArrayList<>();
 		List<PauseMark> pauses = new ArrayList<>();
@@ -117,24 +118,24 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark, L
 		}
 		try {
 			byte[] body = Base64.getUrlDecoder().decode(metadata.substring(prefix + 1));
-			Reader reader = new Reader(body, AckedSetCodec.CHECKSUM_BYTES);
-			reader.readVarint();
+			ByteBuffer reader = ByteBuffer.wrap(body).position(AckedSetCodec.CHECKSUM_BYTES);
+			readVarint(reader);
 			char letter = metadata.charAt(prefix);
 			if (Character.isUpperCase(letter)) {
 				readMark(0, reader);
 			}
 			if (hasKeys(metadata)) {
-				reader.readVarint();
+				readVarint(reader);
 				readKeys(0, metadata.substring(0, prefix), reader);
 			}
 			int valueBits = (Character.toLowerCase(letter) == AckedSetCodec.RUNS) ? 0x7F : 0xFF;
 			int padding = 0;
-			while (reader.hasMore()) {
-				padding = ((reader.next() & valueBits) == 0) ? padding + 1 : 0;
+			while (reader.hasRemaining()) {
+				padding = ((reader.get() & valueBits) == 0) ? padding + 1 : 0;
 			}
 			return CopyMark.ofPadding(padding);
 		}
-		catch (IllegalArgumentException | ArithmeticException ex) {
+		catch (IllegalArgumentException | ArithmeticException | BufferUnderflowException ex) {
 			return CopyMark.NONE;
 		}
 	}
@@ -143,11 +144,11 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark, L
 	 * The offset is stored as its distance from the watermark plus one, or as 0 if the
 	 * mark has none.
 	 */
-	private static OwnerMark readMark(long watermark, Reader reader) {
+	private static OwnerMark readMark(long watermark, ByteBuffer reader) {
 		CrashMark.Step[] steps = CrashMark.Step.values();
-		long step = reader.readVarint();
-		int crashesOrPosition = Math.toIntExact(reader.readVarint());
-		long storedOffset = reader.readVarint();
+		long step = readVarint(reader);
+		int crashesOrPosition = Math.toIntExact(readVarint(reader));
+		long storedOffset = readVarint(reader);
 		if (step >= steps.length) {
 			throw new IllegalArgumentException("Unknown step " + step);
 		}
@@ -160,12 +161,12 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark, L
 	}
 
 	/** Under {@code qs5}, each number is the hash of a key, whatever its value. */
-	private static List<DeferredKey> readKeys(long watermark, String prefix, Reader reader) {
+	private static List<DeferredKey> readKeys(long watermark, String prefix, ByteBuffer reader) {
 		List<DeferredKey> keys = new ArrayList<>();
-		for (long left = reader.readVarint(); left > 0; left--) {
-			long stored = reader.readLong();
+		for (long left = readVarint(reader); left > 0; left--) {
+			long stored = reader.getLong();
 			long digest = prefix.equals(AckedSetCodec.PREFIX_WITH_KEYS) ? DeferredKey.digestOfHash(stored) : stored;
-			keys.add(new DeferredKey(digest, Math.addExact(watermark, reader.readVarint()), reader.readVarint()));
+			keys.add(new DeferredKey(digest, Math.addExact(watermark, readVarint(reader)), readVarint(reader)));
 		}
 		return List.copyOf(keys);
 	}
@@ -174,17 +175,18 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark, L
 	 * Reads alternating lengths of unsettled and settled runs. A padded unsettled length
 	 * marks the end of a gap.
 	 */
-	private static OffsetRanges readRuns(long watermark, Reader reader, List<Long> gapEnds, List<PauseMark> pauses) {
+	private static OffsetRanges readRuns(long watermark, ByteBuffer reader, List<Long> gapEnds,
+			List<PauseMark> pauses) {
 		OffsetRanges.Builder ranges = new OffsetRanges.Builder();
 		long position = watermark;
-		while (reader.hasMore()) {
-			int start = reader.index;
-			long unsettled = reader.readVarint();
+		while (reader.hasRemaining()) {
+			int start = reader.position();
+			long unsettled = readVarint(reader);
 			long first = Math.addExact(position, unsettled);
-			if (reader.wasPadded(start)) {
+			if (wasPadded(reader, start)) {
 				gapEnds.add(first);
 			}
-			position = Math.addExact(first, reader.readVarint());
+			position = Math.addExact(first, readVarint(reader));
 			PauseMark pause = (position - first == 1) ? PauseMark.ofNumber(unsettled) : null;
 			if (pause == null) {
 				ranges.add(first, position - 1);
@@ -196,11 +198,11 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark, L
 		return ranges.build();
 	}
 
-	private static OffsetRanges readBitmap(long watermark, Reader reader, List<PauseMark> pauses) {
+	private static OffsetRanges readBitmap(long watermark, ByteBuffer reader, List<PauseMark> pauses) {
 		OffsetRanges.Builder ranges = new OffsetRanges.Builder();
 		int padding = 0;
-		for (long offset = watermark; reader.hasMore(); offset = Math.addExact(offset, 8L)) {
-			byte bits = reader.next();
+		for (long offset = watermark; reader.hasRemaining(); offset = Math.addExact(offset, 8L)) {
+			byte bits = reader.get();
 			padding = (bits == 0) ? padding + 1 : 0;
 			for (int bit = 0; bit < 8; bit++) {
 				if ((bits & (1 << bit)) != 0) {
@@ -214,53 +216,24 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark, L
 		return ranges.build();
 	}
 
-	private static final class Reader {
+	/**
+	 * Whether the varint that was just read from {@code start} ends with a needless byte
+	 * of value 0. The format uses this padding as a flag.
+	 */
+	private static boolean wasPadded(ByteBuffer reader, int start) {
+		return reader.position() - start > 1 && reader.get(reader.position() - 1) == 0;
+	}
 
-		private final byte[] content;
-
-		private int index;
-
-		Reader(byte[] content, int index) {
-			this.content = content;
-			this.index = index;
-		}
-
-		boolean hasMore() {
-			return this.index < this.content.length;
-		}
-
-		/**
-		 * Whether the varint that was just read from {@code start} ends with a needless
-		 * byte of value 0. The format uses this padding as a flag.
-		 */
-		boolean wasPadded(int start) {
-			return this.index - start > 1 && this.content[this.index - 1] == 0;
-		}
-
-		byte next() {
-			return this.content[this.index++];
-		}
-
-		long readLong() {
-			if (this.index + Long.BYTES > this.content.length) {
-				throw new IllegalArgumentException("No digest at byte " + this.index);
+	private static long readVarint(ByteBuffer reader) {
+		long number = 0;
+		for (int shift = 0; shift < Long.SIZE; shift += 7) {
+			byte part = reader.get();
+			number |= (long) (part & 0x7F) << shift;
+			if (part >= 0 && number >= 0) {
+				return number;
 			}
-			this.index += Long.BYTES;
-			return ByteBuffer.wrap(this.content).getLong(this.index - Long.BYTES);
 		}
-
-		long readVarint() {
-			long number = 0;
-			for (int shift = 0; shift < Long.SIZE && hasMore(); shift += 7) {
-				byte part = next();
-				number |= (long) (part & 0x7F) << shift;
-				if (part >= 0 && number >= 0) {
-					return number;
-				}
-			}
-			throw new IllegalArgumentException("Not a number at byte " + this.index);
-		}
-
+		throw new IllegalArgumentException("Not a number at byte " + reader.position());
 	}
 
 }
