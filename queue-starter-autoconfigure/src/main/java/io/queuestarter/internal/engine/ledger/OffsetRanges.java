@@ -11,25 +11,22 @@ public final class OffsetRanges {
 	/**
 	 * The empty set.
 	 */
-	public static final OffsetRanges EMPTY = new OffsetRanges(new long[0], 0);
+	public static final OffsetRanges EMPTY = new OffsetRanges(new long[0]);
 
 	/** The first and the last offset of each range, in pairs. */
 	private final long[] bounds;
 
-	private final int ranges;
-
-	private OffsetRanges(long[] bounds, int ranges) {
+	private OffsetRanges(long[] bounds) {
 		this.bounds = bounds;
-		this.ranges = ranges;
 	}
 
 	/** Number of ranges, not of offsets. */
 	public int size() {
-		return this.ranges;
+		return this.bounds.length / 2;
 	}
 
 	public boolean isEmpty() {
-		return this.ranges == 0;
+		return size() == 0;
 	}
 
 	/** First offset of the range with this index. */
@@ -45,7 +42,7 @@ public final class OffsetRanges {
 	/** Number of offsets in the set. */
 	public long count() {
 		long count = 0;
-		for (int range = 0; range < this.ranges; range++) {
+		for (int range = 0; range < size(); range++) {
 			count += last(range) - first(range) + 1;
 		}
 		return count;
@@ -53,18 +50,18 @@ public final class OffsetRanges {
 
 	public boolean contains(long offset) {
 		int range = rangeFrom(offset);
-		return range < this.ranges && first(range) <= offset;
+		return range < size() && first(range) <= offset;
 	}
 
 	/** Number of ranges that end at or above an offset. */
 	int rangesFrom(long offset) {
-		return this.ranges - rangeFrom(offset);
+		return size() - rangeFrom(offset);
 	}
 
 	/** Index of the first range that ends at or above an offset. */
 	private int rangeFrom(long offset) {
 		int low = 0;
-		int high = this.ranges;
+		int high = size();
 		while (low < high) {
 			int middle = (low + high) >>> 1;
 			if (last(middle) < offset) {
@@ -97,7 +94,7 @@ public final class OffsetRanges {
 	/** Returns the lowest offset at or above the given offset that is not in the set. */
 	public long nextMissing(long offset) {
 		int range = rangeFrom(offset);
-		return (range < this.ranges && first(range) <= offset) ? last(range) + 1 : offset;
+		return (range < size() && first(range) <= offset) ? last(range) + 1 : offset;
 	}
 
 	/**
@@ -107,7 +104,7 @@ public final class OffsetRanges {
 	public OffsetRanges missing(long from, long end) {
 		Builder missing = new Builder();
 		long position = from;
-		for (int range = rangeFrom(from); range < this.ranges && first(range) < end; range++) {
+		for (int range = rangeFrom(from); range < size() && first(range) < end; range++) {
 			if (first(range) > position) {
 				missing.add(position, first(range) - 1);
 			}
@@ -121,7 +118,7 @@ public final class OffsetRanges {
 
 	/** The offset after the highest offset, or 0 if the set is empty. */
 	public long end() {
-		return isEmpty() ? 0 : last(this.ranges - 1) + 1;
+		return isEmpty() ? 0 : last(size() - 1) + 1;
 	}
 
 	/** Returns the union of sets, which may overlap. */
@@ -135,9 +132,9 @@ public final class OffsetRanges {
 		long end = 0;
 		int inLeft = 0;
 		int inRight = 0;
-		while (inLeft < left.ranges || inRight < right.ranges) {
-			boolean isLeft = inRight == right.ranges
-					|| (inLeft < left.ranges && left.first(inLeft) < right.first(inRight));
+		while (inLeft < left.size() || inRight < right.size()) {
+			boolean isLeft = inRight == right.size()
+					|| (inLeft < left.size() && left.first(inLeft) < right.first(inRight));
 			OffsetRanges set = isLeft ? left : right;
 			int range = isLeft ? inLeft++ : inRight++;
 			if (set.last(range) >= end) {
@@ -150,23 +147,18 @@ public final class OffsetRanges {
 
 	@Override
 	public boolean equals(Object other) {
-		return other instanceof OffsetRanges that
-				&& Arrays.equals(this.bounds, 0, 2 * this.ranges, that.bounds, 0, 2 * that.ranges);
+		return other instanceof OffsetRanges that && Arrays.equals(this.bounds, that.bounds);
 	}
 
 	@Override
 	public int hashCode() {
-		int hash = 1;
-		for (int i = 0; i < 2 * this.ranges; i++) {
-			hash = 31 * hash + Long.hashCode(this.bounds[i]);
-		}
-		return hash;
+		return Arrays.hashCode(this.bounds);
 	}
 
 	@Override
 	public String toString() {
 		StringBuilder text = new StringBuilder("[");
-		for (int range = 0; range < this.ranges; range++) {
+		for (int range = 0; range < size(); range++) {
 			text.append((range > 0) ? ", " : "").append(first(range)).append('-').append(last(range));
 		}
 		return text.append(']').toString();
@@ -234,8 +226,7 @@ public final class OffsetRanges {
 		}
 
 		public OffsetRanges build() {
-			return (this.ranges == 0) ? EMPTY
-					: new OffsetRanges(Arrays.copyOf(this.bounds, 2 * this.ranges), this.ranges);
+			return (this.ranges == 0) ? EMPTY : new OffsetRanges(Arrays.copyOf(this.bounds, 2 * this.ranges));
 		}
 
 	}
