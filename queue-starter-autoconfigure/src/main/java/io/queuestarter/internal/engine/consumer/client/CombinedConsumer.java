@@ -147,7 +147,7 @@ public final class CombinedConsumer implements InvocationHandler {
 		try {
 			ConsumerRecords<byte[], byte[]> readerRecords = this.reader.poll(Duration.ZERO);
 			this.isReading = !readerRecords.isEmpty();
-			return Positions.join(records, readerRecords);
+			return Positions.join(List.of(records, readerRecords), Set.of());
 		}
 		catch (RuntimeException ex) {
 			this.deferredFailure = ex;

@@ -50,20 +50,8 @@ public final class Positions {
 	}
 
 	/** Removes partitions from the result of a poll. */
-	@SuppressWarnings({ "deprecation", "removal" })
 	public static <K, V> ConsumerRecords<K, V> without(Set<TopicPartition> partitions, ConsumerRecords<K, V> records) {
-		Map<TopicPartition, List<ConsumerRecord<K, V>>> others = new HashMap<>();
-		for (TopicPartition partition : records.partitions()) {
-			if (!partitions.contains(partition)) {
-				others.put(partition, records.records(partition));
-			}
-		}
-		if (!HAS_NEXT_OFFSETS) {
-			return new ConsumerRecords<>(others);
-		}
-		Map<TopicPartition, OffsetAndMetadata> positions = new HashMap<>(records.nextOffsets());
-		positions.keySet().removeAll(partitions);
-		return new ConsumerRecords<>(others, positions);
+		return join(List.of(records), partitions);
 	}
 
 	/**
@@ -73,22 +61,28 @@ public final class Positions {
 	public static <K, V> ConsumerRecords<K, V> withoutEmptyLists(ConsumerRecords<K, V> records) {
 		for (TopicPartition partition : records.partitions()) {
 			if (records.records(partition).isEmpty()) {
-				return join(records, ConsumerRecords.empty());
+				return join(List.of(records), Set.of());
 			}
 		}
 		return records;
 	}
 
-	/** Joins the results of two consumers, which share no partition. */
+	/**
+	 * Joins the results of consumers that share no partition. Empty lists of records are
+	 * left out.
+	 * @param except partitions whose records and positions are left out
+	 */
 	@SuppressWarnings({ "deprecation", "removal" })
-	static <K, V> ConsumerRecords<K, V> join(ConsumerRecords<K, V> one, ConsumerRecords<K, V> other) {
+	static <K, V> ConsumerRecords<K, V> join(List<ConsumerRecords<K, V>> parts, Set<TopicPartition> except) {
 		Map<TopicPartition, List<ConsumerRecord<K, V>>> records = new HashMap<>();
 		Map<TopicPartition, OffsetAndMetadata> positions = new HashMap<>();
-		for (ConsumerRecords<K, V> part : List.of(one, other)) {
+		for (ConsumerRecords<K, V> part : parts) {
 			part.partitions().forEach((partition) -> records.put(partition, part.records(partition)));
 			positions.putAll(HAS_NEXT_OFFSETS ? part.nextOffsets() : Map.of());
 		}
 		records.values().removeIf(List::isEmpty);
+		records.keySet().removeAll(except);
+		positions.keySet().removeAll(except);
 		return HAS_NEXT_OFFSETS ? new ConsumerRecords<>(records, positions) : new ConsumerRecords<>(records);
 	}
 
