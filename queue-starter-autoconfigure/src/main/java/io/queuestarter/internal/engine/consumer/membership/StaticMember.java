@@ -137,23 +137,18 @@ final class StaticMember implements InvocationHandler {
 		@Nullable Object[] observed = args.clone();
 		for (int i = 0; i < observed.length; i++) {
 			if (observed[i] instanceof ConsumerRebalanceListener listener) {
-				observed[i] = new JoinListener(listener);
+				observed[i] = new JoinListener(listener, () -> this.members.noLongerRefused(this.instanceId));
 			}
 		}
 		return observed;
 	}
 
-	private final class JoinListener implements ConsumerRebalanceListener {
-
-		private final ConsumerRebalanceListener delegate;
-
-		JoinListener(ConsumerRebalanceListener delegate) {
-			this.delegate = delegate;
-		}
+	private record JoinListener(ConsumerRebalanceListener delegate,
+			Runnable joined) implements ConsumerRebalanceListener {
 
 		@Override
 		public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
-			StaticMember.this.members.noLongerRefused(StaticMember.this.instanceId);
+			this.joined.run();
 			this.delegate.onPartitionsAssigned(partitions);
 		}
 
