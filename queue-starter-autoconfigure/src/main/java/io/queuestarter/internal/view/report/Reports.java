@@ -37,9 +37,8 @@ import io.queuestarter.internal.view.observe.Doctor;
 import io.queuestarter.internal.view.observe.JobCheck;
 import io.queuestarter.internal.view.observe.OutcomeCounts;
 import io.queuestarter.internal.view.report.exchange.ReportChannel;
+import io.queuestarter.internal.view.report.exchange.ReportedHandovers;
 import io.queuestarter.internal.view.report.exchange.Reporter;
-import io.queuestarter.internal.view.report.handover.NoticeReader;
-import io.queuestarter.internal.view.report.handover.ReportedHandovers;
 import io.queuestarter.internal.view.report.journal.JournalLookup;
 import io.queuestarter.internal.view.report.status.Application;
 import io.queuestarter.internal.view.report.status.MessagePolicy;
@@ -141,8 +140,8 @@ public final class Reports implements AutoCloseable {
 				listener.accept(queue.consumers()
 					.shared()
 					.handovers()
-					.connect(new ReportedHandovers(() -> reporter(queue), () -> link(queue.cluster()).channel(),
-							() -> link(queue.cluster()).notices()), queue::isClosed));
+					.connect(new ReportedHandovers(() -> reporter(queue), () -> link(queue.cluster()).channel()),
+							queue::isClosed));
 			}
 		});
 	}
@@ -214,15 +213,13 @@ public final class Reports implements AutoCloseable {
 		return this.links.computeIfAbsent(cluster, (added) -> {
 			ReportChannel channel = new ReportChannel(cluster,
 					() -> queuesOf(cluster).stream().map(this::reporter).toList());
-			NoticeReader notices = new NoticeReader(cluster);
 			RecurringTask writer = new RecurringTask(() -> {
-				notices.closeIfUnused();
 				channel.write(this.jobs::all);
 				return Duration.ofMillis(1060 - this.time.now().toEpochMilli() % 1000);
 			}, () -> false);
 			this.onCluster.accept(cluster, writer);
 			writer.wake();
-			return new Link(channel, notices, writer);
+			return new Link(channel, writer);
 		});
 	}
 
@@ -343,13 +340,10 @@ public final class Reports implements AutoCloseable {
 	/** Writes the last reports. Call it after the jobs have ended. */
 	@Override
 	public void close() {
-		this.links.values().forEach((link) -> {
-			link.channel().close(this.jobs.all());
-			link.notices().close();
-		});
+		this.links.values().forEach((link) -> link.channel().close(this.jobs.all()));
 	}
 
-	private record Link(ReportChannel channel, NoticeReader notices, RecurringTask writer) {
+	private record Link(ReportChannel channel, RecurringTask writer) {
 	}
 
 }

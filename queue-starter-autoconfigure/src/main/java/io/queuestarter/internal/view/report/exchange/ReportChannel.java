@@ -34,6 +34,7 @@ import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.control.jobs.model.JobView;
 import io.queuestarter.internal.engine.copies.WriterLabel;
 import io.queuestarter.internal.view.report.status.Report;
+import io.queuestarter.internal.view.report.transport.NoticeReader;
 import io.queuestarter.internal.view.report.transport.ReportKey;
 import io.queuestarter.internal.view.report.transport.ReportKey.Kind;
 import io.queuestarter.internal.view.report.transport.ReportReader;
@@ -56,6 +57,8 @@ public final class ReportChannel {
 	private final CopyProducers producers;
 
 	private final ReportReader reader;
+
+	private final NoticeReader notices;
 
 	/** By name. */
 	private final Map<String, ReportTopic> topics = new ConcurrentHashMap<>();
@@ -99,6 +102,11 @@ public final class ReportChannel {
 		this.reporters = reporters;
 		this.producers = cluster.newReportProducers();
 		this.reader = new ReportReader(cluster, this::received);
+		this.notices = new NoticeReader(cluster);
+	}
+
+	NoticeReader notices() {
+		return this.notices;
 	}
 
 	private @Nullable ReportTopic topicOf(Reporter reporter) {
@@ -117,6 +125,7 @@ public final class ReportChannel {
 	 * Waits for the broker.
 	 */
 	public void write(Supplier<List<JobView>> jobs) {
+		this.notices.closeIfUnused();
 		// Kafka's client would stall until the clock has caught up.
 		if (this.clock.wasSetBack() || this.generation != this.cluster.generation()) {
 			this.generation = this.cluster.generation();
@@ -191,7 +200,7 @@ public final class ReportChannel {
 	 * warning is logged, because the regular reports to the same topic already warn of
 	 * such failures.
 	 */
-	public CompletableFuture<Long> sendNotice(Reporter reporter, ReportKey key, byte[] value) {
+	CompletableFuture<Long> sendNotice(Reporter reporter, ReportKey key, byte[] value) {
 		String topic = Objects.requireNonNull(reporter.topic());
 		if (this.isClosed) {
 			return CompletableFuture.completedFuture(-1L);
@@ -323,6 +332,7 @@ public final class ReportChannel {
 		this.isClosed = true;
 		this.producers.reset();
 		this.reader.close();
+		this.notices.close();
 	}
 
 	/** Writes the last reports of a queue, and deletes its status. */

@@ -1,4 +1,4 @@
-package io.queuestarter.internal.view.report.handover;
+package io.queuestarter.internal.view.report.exchange;
 
 import java.nio.charset.StandardCharsets;
 import java.util.EnumSet;
@@ -21,8 +21,6 @@ import io.queuestarter.internal.engine.delivery.handover.HandoverChannel;
 import io.queuestarter.internal.engine.delivery.range.HandoverNotice;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.QueueState;
-import io.queuestarter.internal.view.report.exchange.ReportChannel;
-import io.queuestarter.internal.view.report.exchange.Reporter;
 import io.queuestarter.internal.view.report.status.Report;
 import io.queuestarter.internal.view.report.transport.ReportKey;
 import io.queuestarter.internal.view.report.transport.ReportText;
@@ -36,10 +34,9 @@ import io.queuestarter.internal.view.report.transport.ReportText;
  * @param reporter returns the queue's reporter
  * @param channel returns the channel of its cluster, which may change when the queue
  * starts
- * @param reader returns the reader of notices on that cluster
  */
-public record ReportedHandovers(Supplier<Reporter> reporter, Supplier<ReportChannel> channel,
-		Supplier<NoticeReader> reader) implements HandoverChannel {
+public record ReportedHandovers(Supplier<Reporter> reporter,
+		Supplier<ReportChannel> channel) implements HandoverChannel {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(ReportedHandovers.class);
 
@@ -83,7 +80,8 @@ public record ReportedHandovers(Supplier<Reporter> reporter, Supplier<ReportChan
 		Reporter own = this.reporter.get();
 		String prefix = new String(keyOf(own.queue(), "").bytes(), StandardCharsets.UTF_8);
 		NavigableMap<Long, HandoverNotice> notices = new TreeMap<>();
-		long end = this.reader.get()
+		long end = this.channel.get()
+			.notices()
 			.read(new TopicPartition(Objects.requireNonNull(own.topic()), ReportKey.Kind.JOB.partition), from,
 					(record) -> {
 						if (record.key() != null && record.value() != null

@@ -1,4 +1,4 @@
-package io.queuestarter.internal.view.report.handover;
+package io.queuestarter.internal.view.report.transport;
 
 import java.time.Duration;
 import java.util.List;
@@ -59,7 +59,7 @@ public final class NoticeReader {
 	 * Passes the records from an offset up to the end of the partition to a receiver.
 	 * @return the offset after them, or -1 if not all could be read
 	 */
-	long read(TopicPartition partition, long from,
+	public long read(TopicPartition partition, long from,
 			java.util.function.Consumer<ConsumerRecord<byte[], byte[]>> receiver) {
 		Deadline deadline = new Deadline(READ_TIMEOUT, this.cluster.time()::nanoTime);
 		this.lock.lock();
