@@ -27,6 +27,7 @@ import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.BeanUtils;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
@@ -42,9 +43,9 @@ import org.springframework.util.ReflectionUtils;
 public final class ReportText {
 
 	private static final Map<Class<?>, Function<String, Object>> PARSERS = Map.of(String.class, (text) -> text,
-			Object.class, (text) -> text, int.class, Integer::valueOf, Integer.class, Integer::valueOf, long.class,
-			Long::valueOf, Long.class, Long::valueOf, boolean.class, Boolean::valueOf, double.class, Double::valueOf,
-			Double.class, Double::valueOf);
+			Object.class, (text) -> text, Integer.class, Integer::valueOf, Long.class, Long::valueOf, Boolean.class,
+			Boolean::valueOf, Double.class, Double::valueOf, Instant.class, Instant::parse, Duration.class,
+			Duration::parse);
 
 	/** A cache, because reflection is slow. */
 	private static final Map<Class<?>, Shape> SHAPES = new ConcurrentHashMap<>();
@@ -158,7 +159,8 @@ public final class ReportText {
 		if (text == null) {
 			throw new IllegalArgumentException("'" + path + "' is missing");
 		}
-		return plain.isEnum() ? ReportedConstants.read(this.properties, path, plain) : parse(text, plain);
+		return plain.isEnum() ? ReportedConstants.read(this.properties, path, plain)
+				: Objects.requireNonNull(PARSERS.get(ClassUtils.resolvePrimitiveIfNecessary(plain))).apply(text);
 	}
 
 	/**
@@ -167,13 +169,6 @@ public final class ReportText {
 	 */
 	private static Object sum(Object first, Object second) {
 		return (first instanceof Integer one && second instanceof Integer other) ? one + other : first;
-	}
-
-	private static Object parse(String text, Class<?> type) {
-		if (type == Instant.class) {
-			return Instant.parse(text);
-		}
-		return (type == Duration.class) ? Duration.parse(text) : Objects.requireNonNull(PARSERS.get(type)).apply(text);
 	}
 
 	private record Shape(Constructor<?> constructor, List<Part> parts) {
