@@ -1,9 +1,9 @@
 package io.queuestarter.internal.view.report.verdict;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
@@ -31,33 +31,31 @@ record OutcomeVerdicts(RecentOutcomes recent, @Nullable Long deadLetters) {
 	private static final double NOTABLE_SHARE = 0.05;
 
 	/**
-	 * The verdicts that need action: records are lost, or many fail in the whole queue or
-	 * in one topic, lane or instance.
+	 * The first verdict that needs action: records are lost, or many fail in the whole
+	 * queue or in one topic, lane or instance.
 	 */
-	Stream<Verdict> bad(Group group) {
-		OutcomeCounts counts = this.recent.counts();
-		List<Verdict> found = new ArrayList<>();
+	Optional<Verdict> bad(Group group) {
 		if (this.recent.expired() > 0) {
 			long sure = this.recent.expired() - this.recent.expiredInDoubt();
 			String range = (sure > 0) ? String.format(Locale.ROOT, "%,d to ", sure) : "up to ";
-			found.add(new Verdict(Verdict.Level.BAD,
+			return Optional.of(new Verdict(Verdict.Level.BAD,
 					"The broker has deleted " + ((this.recent.expiredInDoubt() > 0) ? range : "")
 							+ Verdict.count(this.recent.expired(), "record") + " that had not run.",
 					null));
 		}
-		if (counts.fails(OutcomeCounts.BAD_SHARE)) {
-			found.add(failures(Verdict.Level.BAD));
+		if (this.recent.counts().fails(OutcomeCounts.BAD_SHARE)) {
+			return Optional.of(failures(Verdict.Level.BAD));
 		}
 		for (Report report : group.fresh()) {
-			report.status()
-				.findings()
-				.stream()
-				.filter((finding) -> finding.kind() == Finding.Kind.RECORDS_FAILING)
-				.forEach((finding) -> found
-					.add(new Verdict(Verdict.Level.BAD, "On " + group.nameOf(report) + ", " + finding.text() + ".",
-							null, report.status().recent().counts().leadingException())));
+			for (Finding finding : report.status().findings()) {
+				if (finding.kind() == Finding.Kind.RECORDS_FAILING) {
+					return Optional
+						.of(new Verdict(Verdict.Level.BAD, "On " + group.nameOf(report) + ", " + finding.text() + ".",
+								null, report.status().recent().counts().leadingException()));
+				}
+			}
 		}
-		return found.stream();
+		return Optional.empty();
 	}
 
 	/**
@@ -76,10 +74,10 @@ record OutcomeVerdicts(RecentOutcomes recent, @Nullable Long deadLetters) {
 	 * <li>No record was processed, and there are unresolved dead letters.</li>
 	 * </ol>
 	 */
-	Stream<Verdict> advice(Status.Load load) {
+	Optional<Verdict> advice(Status.Load load) {
 		OutcomeCounts counts = this.recent.counts();
 		if (counts.fails(NOTABLE_SHARE) || counts.failed() > counts.processed()) {
-			return Stream.of(failures(Verdict.Level.WAITING));
+			return Optional.of(failures(Verdict.Level.WAITING));
 		}
 		if (this.recent.unacknowledged() != null) {
 			return waiting("The listener has not acknowledged " + this.recent.unacknowledged()
@@ -103,11 +101,12 @@ record OutcomeVerdicts(RecentOutcomes recent, @Nullable Long deadLetters) {
 					"%,d of the latest %s had expired (max-age), and did not run. They were %s.", counts.tooOld(),
 					Verdict.count(own, "record"), counts.skipsTooOld() ? "skipped" : "dead-lettered"));
 		}
-		return (counts.processed() == 0 && hasLetters()) ? waiting("No record was processed lately.") : Stream.empty();
+		return (counts.processed() == 0 && hasLetters()) ? waiting("No record was processed lately.")
+				: Optional.empty();
 	}
 
-	private static Stream<Verdict> waiting(String text) {
-		return Stream.of(new Verdict(Verdict.Level.WAITING, text, null));
+	private static Optional<Verdict> waiting(String text) {
+		return Optional.of(new Verdict(Verdict.Level.WAITING, text, null));
 	}
 
 	private Verdict failures(Verdict.Level level) {

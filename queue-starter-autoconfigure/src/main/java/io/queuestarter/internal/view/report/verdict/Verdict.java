@@ -81,10 +81,9 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 			.min(Comparator.comparing(Verdict::level))
 			.map((worst) -> worst.withPause(pauses));
 		Verdict verdict = outcomes.bad(group)
-			.findFirst()
 			.map((failures) -> state.map(failures::followedBy).orElse(failures))
 			.or(() -> state)
-			.or(() -> outcomes.advice(load).findFirst())
+			.or(() -> outcomes.advice(load))
 			.orElseGet(() -> outcomes.good(load, delayedRetries(all), group.neverWritten(namedTopics)));
 		return outcomes.withLetters(verdict);
 	}
