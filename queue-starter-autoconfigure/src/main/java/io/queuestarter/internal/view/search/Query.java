@@ -62,7 +62,7 @@ public record Query(LetterFilter content, @Nullable String id, boolean isSchedul
 			return log;
 		}
 		long offset = Long.parseLong(this.id.substring(this.id.indexOf('@') + 1));
-		boolean isHere = partition.equals(Command.partitionOf(this.id)) && offset >= log.start() && offset < log.end();
+		boolean isHere = partition.equals(Command.partitionOf(this.id)) && log.contains(offset);
 		return isHere ? new LogSpan(offset, offset + 1) : new LogSpan(log.end(), log.end());
 	}
 

@@ -153,11 +153,9 @@ public final class RecordSearch {
 		letterLogs.forEach((partition, log) -> copies.put(partition, log.span()));
 		long left = scanCopies(scanner, copies, letterLogs);
 		if (left == 0) {
-			scanSources(scanner, sources);
+			scanSources(scanner, unsearched(sources));
 		}
-		for (Map.Entry<TopicPartition, LogSpan> source : sources.entrySet()) {
-			left += unsearchedEnd(source.getKey(), source.getValue()) - source.getValue().start();
-		}
+		left += unsearched(sources).values().stream().mapToLong(LogSpan::size).sum();
 		if (!this.query.isRetrying() && readable.entrySet()
 			.stream()
 			.anyMatch((log) -> log.getValue().end() < written.getOrDefault(log.getKey(), 0L))) {
@@ -227,9 +225,12 @@ public final class RecordSearch {
 		return offsets.values().stream().mapToLong(Long::longValue).sum();
 	}
 
-	/** The end of the offsets in a source partition that are not searched yet. */
-	private long unsearchedEnd(TopicPartition partition, LogSpan span) {
-		return Math.max(span.start(), Math.min(span.end(), this.cursor.positions.getOrDefault(partition, span.end())));
+	/** The offsets of the source partitions that are not searched yet. */
+	private Map<TopicPartition, LogSpan> unsearched(Map<TopicPartition, LogSpan> sources) {
+		Map<TopicPartition, LogSpan> spans = new HashMap<>(sources);
+		spans.replaceAll((partition, span) -> new LogSpan(span.start(), Math.max(span.start(),
+				Math.min(span.end(), this.cursor.positions.getOrDefault(partition, span.end())))));
+		return spans;
 	}
 
 	/**
@@ -239,25 +240,19 @@ public final class RecordSearch {
 	 * no partition has finished its window, because a remote tier serves few partitions
 	 * in each step, however small their windows are.
 	 */
-	private void scanSources(LetterScanner scanner, Map<TopicPartition, LogSpan> spans) {
-		Map<TopicPartition, Long> starts = new HashMap<>();
-		Map<TopicPartition, Long> ends = new HashMap<>();
-		long open = spans.entrySet()
-			.stream()
-			.filter((span) -> unsearchedEnd(span.getKey(), span.getValue()) > span.getValue().start())
-			.count();
+	private void scanSources(LetterScanner scanner, Map<TopicPartition, LogSpan> unsearched) {
+		long open = unsearched.values().stream().filter((span) -> span.size() > 0).count();
 		long window = Math.max(1, Math.min(this.cursor.window, MAX_RECORDS) / Math.max(1, open));
-		spans.forEach((partition, span) -> {
-			ends.put(partition, unsearchedEnd(partition, span));
-			starts.put(partition, Math.max(span.start(), unsearchedEnd(partition, span) - window));
-		});
+		Map<TopicPartition, LogSpan> windows = new HashMap<>(unsearched);
+		windows.replaceAll((partition, span) -> span.from(span.end() - window));
 		Deadline half = new Deadline(SCAN_TIME.dividedBy(2), this.queue.time()::nanoTime);
-		Scan scan = scanner.read(LogSpan.between(starts, ends), SCAN_TIME, this::visit);
+		Scan scan = scanner.read(windows, SCAN_TIME, this::visit);
 		long scannedBefore = this.cursor.scanned;
 		long mostRead = 0;
-		for (TopicPartition partition : ends.keySet()) {
-			long end = ends.getOrDefault(partition, 0L);
-			long start = starts.getOrDefault(partition, end);
+		for (Map.Entry<TopicPartition, LogSpan> each : windows.entrySet()) {
+			TopicPartition partition = each.getKey();
+			long end = each.getValue().end();
+			long start = each.getValue().start();
 			long next = scan.next().getOrDefault(partition, start);
 			long lowest = (next == end) ? start : end;
 			this.cursor.positions.put(partition, lowest);

@@ -9,10 +9,10 @@ import java.io.UncheckedIOException;
 import java.util.Base64;
 import java.util.Comparator;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.zip.DeflaterOutputStream;
 import java.util.zip.InflaterInputStream;
 
@@ -41,7 +41,7 @@ final class SearchCursor {
 	 * For a source partition, the lowest offset searched so far; for other partitions,
 	 * the next offset to search.
 	 */
-	final Map<TopicPartition, Long> positions = new LinkedHashMap<>();
+	final Map<TopicPartition, Long> positions = new TreeMap<>(Comparator.comparing(TopicPartition::toString));
 
 	/**
 	 * Hash codes of the source positions of records that were found as copies, so that
@@ -126,10 +126,7 @@ final class SearchCursor {
 				out.writeInt(copy);
 			}
 			out.writeInt(this.positions.size());
-			for (TopicPartition partition : this.positions.keySet()
-				.stream()
-				.sorted(Comparator.comparing(TopicPartition::toString))
-				.toList()) {
+			for (TopicPartition partition : this.positions.keySet()) {
 				out.writeUTF(partition.topic());
 				out.writeInt(partition.partition());
 				out.writeLong(this.positions.getOrDefault(partition, 0L));
