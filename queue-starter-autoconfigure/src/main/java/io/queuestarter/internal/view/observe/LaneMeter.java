@@ -46,11 +46,6 @@ public enum LaneMeter {
 		this.measure = new Measure<>("kafka.queue.lane." + name, kind, null, value);
 	}
 
-	/** Name of the meter, such as {@code kafka.queue.lane.in.flight}. */
-	public String meterName() {
-		return this.measure.name();
-	}
-
 	Measure<QueueLane> measure() {
 		return this.measure;
 	}

@@ -214,11 +214,6 @@ public enum QueueMeter {
 		this.measure = new Measure<>("kafka.queue." + name, kind, unit, value);
 	}
 
-	/** Name of the meter, such as {@code kafka.queue.in.flight}. */
-	public String meterName() {
-		return this.measure.name();
-	}
-
 	Measure<Queue> measure() {
 		return this.measure;
 	}

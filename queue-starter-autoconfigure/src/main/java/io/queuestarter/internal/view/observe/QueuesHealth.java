@@ -18,16 +18,7 @@ import io.queuestarter.internal.engine.queue.QueueState;
  * to the broker. A queue is down only if a failure has stopped it, or its group refuses a
  * static member. Findings appear in the details.
  */
-public final class QueuesHealth {
-
-	private final Queues queues;
-
-	private final Doctor doctor;
-
-	public QueuesHealth(Queues queues, Doctor doctor) {
-		this.queues = queues;
-		this.doctor = doctor;
-	}
+public record QueuesHealth(Queues queues, Doctor doctor) {
 
 	/**
 	 * The id of each queue, by its name in the health endpoint. A slash in an id becomes

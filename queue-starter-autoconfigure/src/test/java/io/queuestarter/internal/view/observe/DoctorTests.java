@@ -139,7 +139,7 @@ class DoctorTests {
 			assertThat(Objects.requireNonNull(app.bean(QueuesEndpoint.class).detail(Trial.QUEUE, null)).findings())
 				.hasSize(2);
 			assertThat(meters.get(QueueMeters.FINDINGS).tag("kind", "retention").gauge().value()).isOne();
-			assertThat(meters.get(QueueMeter.RETENTION_LEFT.meterName()).gauge().value()).isBetween(23 * 3600.0,
+			assertThat(meters.get(QueueMeter.RETENTION_LEFT.measure().name()).gauge().value()).isBetween(23 * 3600.0,
 					24 * 3600.0);
 			QueueApp.eventually().until(() -> output.toString().contains("RETENTION of queue 'trial'"));
 
@@ -147,7 +147,7 @@ class DoctorTests {
 			trial.awaitAll(1);
 			QueueApp.eventually().until(() -> kinds(app).isEmpty());
 			QueueApp.eventually().until(() -> output.toString().contains(": cleared"));
-			assertThat(meters.get(QueueMeter.RETENTION_LEFT.meterName()).gauge().value()).isNaN();
+			assertThat(meters.get(QueueMeter.RETENTION_LEFT.measure().name()).gauge().value()).isNaN();
 			assertThat(output.toString().split("RETENTION of queue 'trial': " + trial.topic(), -1)).hasSize(2);
 		}
 	}

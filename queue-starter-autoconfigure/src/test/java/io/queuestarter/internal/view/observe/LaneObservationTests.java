@@ -54,7 +54,7 @@ class LaneObservationTests {
 			assertThat(value(meters, LaneMeter.BUFFERED, "test")).isEqualTo(1);
 			assertThat(value(meters, LaneMeter.ACKED, "test")).isZero();
 			assertThat(value(meters, LaneMeter.LIMIT, "prod")).isEqualTo(4);
-			assertThat(meters.get(QueueMeter.LIMIT.meterName()).gauge().value()).isEqualTo(6);
+			assertThat(meters.get(QueueMeter.LIMIT.measure().name()).gauge().value()).isEqualTo(6);
 			assertThat(meters.getMeters()).extracting(Meter::getId)
 				.filteredOn((id) -> id.getName().startsWith("kafka.queue.lane."))
 				.hasSize(2 * LaneMeter.values().length)
@@ -138,7 +138,7 @@ class LaneObservationTests {
 			MeterRegistry meters = app.bean(MeterRegistry.class);
 			QueueApp.eventually().until(() -> records(meters, "acked") == 4);
 
-			assertThat(meters.get(QueueMeter.ZONE_OTHER.meterName()).functionCounter().count()).isEqualTo(2);
+			assertThat(meters.get(QueueMeter.ZONE_OTHER.measure().name()).functionCounter().count()).isEqualTo(2);
 			assertThat(meters.getMeters()).extracting((meter) -> meter.getId().getName())
 				.noneMatch((name) -> name.startsWith("kafka.queue.lane."));
 			assertThat(Objects.requireNonNull(app.bean(QueuesEndpoint.class).detail("lanes", null)).lanes()).isEmpty();
@@ -154,7 +154,7 @@ class LaneObservationTests {
 	}
 
 	private static double value(MeterRegistry meters, LaneMeter meter, String lane) {
-		Meter found = meters.get(meter.meterName()).tags("queue", "lanes", "lane", lane).meter();
+		Meter found = meters.get(meter.measure().name()).tags("queue", "lanes", "lane", lane).meter();
 		return (found instanceof FunctionCounter counter) ? counter.count() : ((Gauge) found).value();
 	}
 

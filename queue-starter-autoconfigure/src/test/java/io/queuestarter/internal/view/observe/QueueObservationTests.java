@@ -105,7 +105,7 @@ class QueueObservationTests {
 
 	@Test
 	void namesOfMetersAreUniqueAndLowerCase() {
-		assertThat(Arrays.stream(QueueMeter.values()).map(QueueMeter::meterName)).doesNotHaveDuplicates()
+		assertThat(Arrays.stream(QueueMeter.values()).map((meter) -> meter.measure().name())).doesNotHaveDuplicates()
 			.allMatch((name) -> name.matches("kafka\\.queue(\\.[a-z]+)+"));
 	}
 
@@ -114,7 +114,7 @@ class QueueObservationTests {
 	}
 
 	private static double gauge(MeterRegistry meters, QueueMeter meter) {
-		return meters.get(meter.meterName()).tag("queue", "holding").gauge().value();
+		return meters.get(meter.measure().name()).tag("queue", "holding").gauge().value();
 	}
 
 	private static double records(MeterRegistry meters, String outcome, String reason) {
