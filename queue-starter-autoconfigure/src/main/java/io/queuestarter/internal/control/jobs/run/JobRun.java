@@ -36,7 +36,6 @@ import io.queuestarter.internal.control.jobs.model.JobTarget;
 import io.queuestarter.internal.control.jobs.model.MergeRules;
 import io.queuestarter.internal.control.jobs.move.HandlerMover;
 import io.queuestarter.internal.control.jobs.move.Mover;
-import io.queuestarter.internal.control.jobs.move.Redelivery;
 import io.queuestarter.internal.control.jobs.move.ResolveOnlyMover;
 import io.queuestarter.internal.control.jobs.move.TicketMover;
 import io.queuestarter.internal.control.jobs.move.TopicMover;
@@ -208,7 +207,8 @@ public final class JobRun implements Runnable {
 		ListenerWait listener = new ListenerWait(this.job, new ListenerProgress(this.queue), ends,
 				this.queue.configuredSession());
 		this.job.running(feed.positions(), ends);
-		Redelivery redelivery = new Redelivery(this.queue, this.job.request().options().beforeWaiting());
+		HandlerMover handler = new HandlerMover(this.queue, this.job.request().edit(),
+				this.job.request().options().beforeWaiting());
 		// The scanner connects when it is first used.
 		try (LetterScanner scanner = LetterScanner.open(this.source.access(), this.job.time()::nanoTime)) {
 			SupersededLetters order = LaterRecords.areChecked(this.queue, this.job.request()) ? new SupersededLetters(
@@ -216,10 +216,10 @@ public final class JobRun implements Runnable {
 					(letter) -> !resolved.of(letter.partition()).contains(letter.offset()) && this.source.owns(letter)
 							&& this.job.request().filter().mayMatch(letter) && selector.skipReason(letter) == null)
 					: null;
-			try (Mover mover = mover(redelivery, order)) {
+			try (Mover mover = mover(handler, order)) {
 				new LetterLoop(this.job, batch(order != null), guard::check, feed, resolved, mover, selector, listener,
 						JobJournal.of(this.job, this.queue.journal()),
-						new FirstLetters(this.job, this.queue, this.results, redelivery::stores), order)
+						new FirstLetters(this.job, this.queue, this.results, handler::stores), order)
 					.run();
 			}
 		}
@@ -254,13 +254,13 @@ public final class JobRun implements Runnable {
 		return starts;
 	}
 
-	private Mover mover(Redelivery redelivery, @Nullable SupersededLetters order) {
+	private Mover mover(HandlerMover handler, @Nullable SupersededLetters order) {
 		JobRequest request = this.job.request();
 		if (request.action() == JobAction.PURGE) {
 			return new ResolveOnlyMover();
 		}
 		boolean isForHandler = request.target().kind() == JobTarget.Kind.HANDLER;
-		Mover mover = isForHandler ? new HandlerMover(redelivery, request.edit(), this.job.time())
+		Mover mover = isForHandler ? handler
 				: new TopicMover(this.cluster.newJobProducers(), request.target(), request.edit(), this.queue.time());
 		String topic = request.target().topic();
 		// In a topic that the queue does not read, the record stays a failure for it.
@@ -269,7 +269,7 @@ public final class JobRun implements Runnable {
 		}
 		// A ticket says how far its letter was checked, so no wait may lie between both.
 		return (isForHandler && order != null) ? new TicketMover(mover, order::ticketFor,
-				new OwnerAnswers(this.queue, this.job.id()), redelivery::stores, this.job.time()) : mover;
+				new OwnerAnswers(this.queue, this.job.id()), handler::stores, this.job.time()) : mover;
 	}
 
 	/**

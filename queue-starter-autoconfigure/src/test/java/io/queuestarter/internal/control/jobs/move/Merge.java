@@ -45,8 +45,7 @@ public final class Merge {
 			Consumer<ConsumerRecord<byte[], byte[]>> leftOut) {
 		JobRequest request = new JobRequest(JobAction.MERGE, LetterFilter.NONE, JobTarget.HANDLER, 0, Long.MAX_VALUE,
 				null, null, null, null, options);
-		Redelivery redelivery = new Redelivery(queue, options.beforeWaiting());
-		Mover handler = new HandlerMover(redelivery, null, queue.time());
+		HandlerMover handler = new HandlerMover(queue, null, options.beforeWaiting());
 		letters.stream().map(DeadLetter::of).forEach(this.letters::add);
 		this.leftOut = leftOut;
 		if (!LaterRecords.areChecked(queue, request) || letters.isEmpty()) {
@@ -62,7 +61,7 @@ public final class Merge {
 		if (!this.later.advance(scanner, new Deadline(Duration.ofMinutes(1), queue.time()::nanoTime))) {
 			throw new AssertionError("The check has not ended");
 		}
-		this.mover = new TicketMover(handler, this::ticketFor, new OwnerAnswers(queue, this.id), redelivery::stores,
+		this.mover = new TicketMover(handler, this::ticketFor, new OwnerAnswers(queue, this.id), handler::stores,
 				queue.time());
 	}
 
