@@ -17,6 +17,7 @@ import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
 import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.MockConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -63,6 +64,10 @@ import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.mockito.ArgumentMatchers.any;
+import static org.mockito.BDDMockito.then;
+import static org.mockito.Mockito.atLeastOnce;
+import static org.mockito.Mockito.mock;
 
 /**
  * Jobs that something gets in the way of. The handler of a queue fails for values that
@@ -380,16 +385,16 @@ class MergeFaultTests {
 	}
 
 	private static void joinAndLeave(QueueApp app, String topic, String id) {
-		JobLock lock = new JobLock(List.of(topic + "-dlq"));
+		ConsumerRebalanceListener listener = mock();
 		try (Consumer<byte[], byte[]> other = app.bean(QueueRuntime.class)
 			.clusters()
 			.of(Map.of())
 			.newConsumer(JobLock.settings("fault.dlq", id, "elsewhere", System.currentTimeMillis(),
 					JobLock.SESSION_TIMEOUT))) {
-			other.subscribe(List.of(topic + "-dlq"), lock);
-			QueueApp.eventually().until(() -> {
+			other.subscribe(List.of(topic + "-dlq"), listener);
+			QueueApp.eventually().untilAsserted(() -> {
 				other.poll(Duration.ofMillis(20));
-				return lock.hasAssignment();
+				then(listener).should(atLeastOnce()).onPartitionsAssigned(any());
 			});
 			assertThat(other.assignment()).isEmpty();
 		}

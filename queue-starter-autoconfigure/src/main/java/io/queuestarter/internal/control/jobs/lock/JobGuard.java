@@ -3,15 +3,19 @@ package io.queuestarter.internal.control.jobs.lock;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.control.jobs.model.Job;
 import io.queuestarter.internal.control.jobs.model.JobFailedException;
 import io.queuestarter.internal.control.jobs.model.PlanEnds;
@@ -22,7 +26,7 @@ import io.queuestarter.internal.control.jobs.model.PlanEnds;
  * deleted or created again since the job or its plan (dry run) began. <em>Job thread
  * only.</em>
  */
-public final class JobGuard {
+public final class JobGuard implements ConsumerRebalanceListener {
 
 	private static final Duration POLL_TIMEOUT = Duration.ofMillis(50);
 
@@ -35,8 +39,6 @@ public final class JobGuard {
 
 	private final KafkaCluster cluster;
 
-	private final JobLock lock;
-
 	/**
 	 * Ids of the topics that existed at first. Kafka's consumers and commits do not
 	 * notice that a topic was deleted and created again. Offsets resolved in the old
@@ -46,6 +48,16 @@ public final class JobGuard {
 
 	private final List<TopicPartition> partitions;
 
+	/** The topics that the job needs exclusively; other topics may be revoked. */
+	private final Collection<String> topics;
+
+	private final Set<TopicPartition> owned = new HashSet<>();
+
+	/** Whether this member has received an assignment, even an empty one. */
+	private boolean hasAssignment;
+
+	private boolean lost;
+
 	/**
 	 * Reads the topics from the broker.
 	 * @throws JobFailedException if none of them exists
@@ -54,7 +66,7 @@ public final class JobGuard {
 		this.job = job;
 		this.group = group;
 		this.cluster = cluster;
-		this.lock = new JobLock(topics);
+		this.topics = OrderedCopy.of(topics);
 		PlanEnds planned = job.request().ends();
 		Map<String, Uuid> known = (planned != null) ? planned.topics() : Map.of();
 		for (String topic : topics) {
@@ -69,14 +81,30 @@ public final class JobGuard {
 		}
 	}
 
-	/** Rebalance listener for the job's consumer. */
-	public JobLock lock() {
-		return this.lock;
-	}
-
 	/** Partitions of all topics. */
 	public List<TopicPartition> partitions() {
 		return this.partitions;
+	}
+
+	@Override
+	public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
+		this.hasAssignment = true;
+		this.owned.addAll(partitions);
+	}
+
+	@Override
+	public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
+		this.lost |= this.hasAssignment
+				&& partitions.stream().anyMatch((partition) -> this.topics.contains(partition.topic()));
+		this.owned.removeAll(partitions);
+	}
+
+	/**
+	 * Whether all partitions are assigned to this job and were never revoked. After a
+	 * revocation, another job may have worked on them, so this job's state is stale.
+	 */
+	private boolean ownsAll() {
+		return !this.lost && this.owned.containsAll(this.partitions);
 	}
 
 	/**
@@ -87,13 +115,13 @@ public final class JobGuard {
 	public boolean await(Consumer<byte[], byte[]> consumer, Duration session) {
 		Duration timeout = session.plus(ASSIGNMENT_MARGIN);
 		long deadlineNanos = this.job.time().nanoTime() + timeout.toNanos();
-		while (!this.lock.owns(this.partitions)) {
+		while (!ownsAll()) {
 			if (this.job.isCancelled()) {
 				return false;
 			}
 			// The assignment lacks partitions. If no other job is in the group, a later
 			// rebalance may still bring them.
-			if (this.lock.hasAssignment()) {
+			if (this.hasAssignment) {
 				JobLock.Owner owner = owner();
 				if (owner != null) {
 					throw lost(owner);
@@ -113,7 +141,7 @@ public final class JobGuard {
 	 * Throws if partitions were revoked. The check itself needs no request to the broker.
 	 */
 	public void check() {
-		if (!this.lock.owns(this.partitions)) {
+		if (!ownsAll()) {
 			throw lost(owner());
 		}
 	}

@@ -13,7 +13,6 @@ import java.util.stream.Stream;
 
 import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
-import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InvalidSessionTimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -22,16 +21,14 @@ import org.slf4j.LoggerFactory;
 
 import io.queuestarter.internal.base.cluster.GroupAdmin;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
-import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
  * Ensures that only one job at a time works on a dead-letter topic, across all instances.
  * Each job joins the consumer group that stores the resolved offsets. Only the member
- * that is assigned all partitions may work. <em>Job thread only</em>, except
- * {@link #owner}.
+ * that is assigned all partitions may work, which {@link JobGuard} checks.
  */
-public final class JobLock implements ConsumerRebalanceListener {
+public final class JobLock {
 
 	/** Time until the group removes a crashed instance, if the broker accepts it. */
 	public static final Duration SESSION_TIMEOUT = Duration.ofSeconds(10);
@@ -46,20 +43,7 @@ public final class JobLock implements ConsumerRebalanceListener {
 
 	private static final String CLIENT_ID_PREFIX = "queue-job-";
 
-	private final Set<TopicPartition> owned = new HashSet<>();
-
-	private final Collection<String> topics;
-
-	private boolean hasAssignment;
-
-	private boolean lost;
-
-	/**
-	 * Creates a lock.
-	 * @param topics topics that the job needs exclusively; other topics may be revoked
-	 */
-	public JobLock(Collection<String> topics) {
-		this.topics = OrderedCopy.of(topics);
+	private JobLock() {
 	}
 
 	/**
@@ -117,32 +101,6 @@ public final class JobLock implements ConsumerRebalanceListener {
 		settings.put(ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG, (int) Math.min(1_000, session.toMillis() / 3));
 		settings.put(ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG, 60_000);
 		return settings;
-	}
-
-	@Override
-	public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
-		this.hasAssignment = true;
-		this.owned.addAll(partitions);
-	}
-
-	@Override
-	public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
-		this.lost |= this.hasAssignment
-				&& partitions.stream().anyMatch((partition) -> this.topics.contains(partition.topic()));
-		this.owned.removeAll(partitions);
-	}
-
-	/** Whether this member has received an assignment, even an empty one. */
-	public boolean hasAssignment() {
-		return this.hasAssignment;
-	}
-
-	/**
-	 * Whether these partitions are assigned to this job and were never revoked. After a
-	 * revocation, another job may have worked on them, so this job's state is stale.
-	 */
-	boolean owns(Collection<TopicPartition> partitions) {
-		return !this.lost && this.owned.containsAll(partitions);
 	}
 
 	/**

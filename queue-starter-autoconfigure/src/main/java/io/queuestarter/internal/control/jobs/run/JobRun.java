@@ -128,8 +128,7 @@ public final class JobRun implements Runnable {
 				this.job.created().toEpochMilli(), session);
 		settings.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, this.queue.isolation().toString());
 		try (Consumer<byte[], byte[]> consumer = this.clients.consumer(this.cluster, settings)) {
-			consumer.subscribe(JobLock.subscription(this.cluster, group(), this.queue.topics().deadLetters()),
-					guard.lock());
+			consumer.subscribe(JobLock.subscription(this.cluster, group(), this.queue.topics().deadLetters()), guard);
 			if (!guard.await(consumer, session)) {
 				return;
 			}
