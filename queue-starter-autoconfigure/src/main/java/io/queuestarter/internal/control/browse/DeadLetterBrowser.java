@@ -83,13 +83,15 @@ public final class DeadLetterBrowser implements AutoCloseable {
 	 * @throws QueueException if the broker timed out or returned an error
 	 */
 	public <T> LetterPage<T> search(LetterSource source, LetterSearch search, LetterView<T> view) {
-		if (BackwardCursor.isBackward(search.cursor())) {
-			return searchBackward(source, search, view);
-		}
-		ToLongFunction<TopicPartition> cursor = (search.cursor() != null)
+		boolean isBackward = BackwardCursor.isBackward(search.cursor());
+		ToLongFunction<TopicPartition> cursor = (search.cursor() != null && !isBackward)
 				? LetterCursor.starts(search.cursor(), source.topics()) : (partition) -> 0;
 		return this.scanners.lend(source.access(), (scanner) -> {
 			ScanPlan plan = ScanPlan.of(logs(source, scanner), search, cursor, scanner.get(), this.scanners.deadline());
+			if (isBackward) {
+				return new BackwardSearch<>(source, search, view, plan).run(scanner.get(), this.settings.maxScan(),
+						this.scanners.deadline());
+			}
 			Deadline deadline = this.scanners.deadline();
 			List<T> found = new ArrayList<>();
 			AtomicInteger compared = new AtomicInteger();
@@ -115,15 +117,6 @@ public final class DeadLetterBrowser implements AutoCloseable {
 				}
 			}
 			return new LetterPage<>(found, scanned, true, null, StoppedBy.END);
-		});
-	}
-
-	private <T> LetterPage<T> searchBackward(LetterSource source, LetterSearch search, LetterView<T> view) {
-		return this.scanners.lend(source.access(), (scanner) -> {
-			ScanPlan plan = ScanPlan.of(logs(source, scanner), search, (partition) -> 0, scanner.get(),
-					this.scanners.deadline());
-			return new BackwardSearch<>(source, search, view, plan).run(scanner.get(), this.settings.maxScan(),
-					this.scanners.deadline());
 		});
 	}
 

@@ -25,10 +25,8 @@ public final class ResolveOnlyMover implements Mover {
 
 	@Override
 	public void collect(BiConsumer<DeadLetter, MoveResult> sink) {
-		DeadLetter next = this.marked.poll();
-		while (next != null) {
-			sink.accept(next, MoveResult.DONE);
-			next = this.marked.poll();
+		while (!this.marked.isEmpty()) {
+			sink.accept(this.marked.remove(), MoveResult.DONE);
 		}
 	}
 
