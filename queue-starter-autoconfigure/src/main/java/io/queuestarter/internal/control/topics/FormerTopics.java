@@ -17,12 +17,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.QueueException;
-import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.queue.Queue;
-import io.queuestarter.internal.engine.queue.QueueTopics;
 
 /**
  * Finds and drains topics that a queue no longer writes to, so that the records waiting
@@ -52,8 +50,6 @@ final class FormerTopics {
 
 	private final Queue queue;
 
-	private final QueueTopics topics;
-
 	private final TopicCatalog catalog;
 
 	private final Map<String, TopicRole> found = new HashMap<>();
@@ -74,20 +70,16 @@ final class FormerTopics {
 
 	private long searchedNanos;
 
-	private final TimeSource time;
-
-	FormerTopics(Queue queue, QueueTopics topics, TopicCatalog catalog) {
-		this.time = queue.time();
-		this.searchRequestedNanos = this.time.nanoTime();
-		this.searchedNanos = this.time.nanoTime() - SEARCH_INTERVAL_NANOS;
+	FormerTopics(Queue queue, TopicCatalog catalog) {
 		this.queue = queue;
-		this.topics = topics;
 		this.catalog = catalog;
+		this.searchRequestedNanos = queue.time().nanoTime();
+		this.searchedNanos = queue.time().nanoTime() - SEARCH_INTERVAL_NANOS;
 	}
 
 	/** Makes the checks of the next minute search for more former topics. */
 	void searchSoon() {
-		this.searchRequestedNanos = this.time.nanoTime();
+		this.searchRequestedNanos = this.queue.time().nanoTime();
 	}
 
 	boolean isDraining() {
@@ -102,14 +94,14 @@ final class FormerTopics {
 	 * @return findings on topics that can be deleted, or could not be checked
 	 */
 	List<Finding> check(Map<TopicPartition, OffsetAndMetadata> commits, MissingGrants grants) {
-		long now = this.time.nanoTime();
+		long now = this.queue.time().nanoTime();
 		FormerTopicSearch search = new FormerTopicSearch(this.queue, this.catalog, commits);
 		Set<String> names = new HashSet<>(this.found.keySet());
 		boolean searches = now - this.searchRequestedNanos < EAGER_SEARCH_NANOS
 				|| now - this.searchedNanos >= SEARCH_INTERVAL_NANOS;
 		this.listed = searches ? this.catalog.names(this.queue.cluster()) : Set.of();
 		if (searches) {
-			names.addAll(search.candidates(this.topics.sources()));
+			names.addAll(search.candidates(this.queue.topics().sources()));
 		}
 		List<Finding> findings = new ArrayList<>();
 		for (TopicState topic : new TreeMap<>(this.queue.cluster().topics().withDenialBackoff().states(names))
@@ -124,7 +116,7 @@ final class FormerTopics {
 			}
 			catch (QueueException ex) {
 				searchSoon();
-				findings.add(Finding.of(Finding.Kind.STATE_UNKNOWN, topic.name(), this.time.now(),
+				findings.add(Finding.of(Finding.Kind.STATE_UNKNOWN, topic.name(), this.queue.time().now(),
 						"records may wait in this topic; the queue keeps trying. " + ex.getMessage()));
 			}
 		}
@@ -150,7 +142,7 @@ final class FormerTopics {
 		}
 		TopicRole role = this.found.get(name);
 		if (role != null) {
-			this.topics.sideTopics().registerFormer(name, role, false);
+			this.queue.topics().sideTopics().registerFormer(name, role, false);
 		}
 		if (!topic.isAbsent() && (this.draining.contains(name) || search.isLikelyOwn(name))) {
 			grants.needed(topic, AclOperation.READ, NOT_READ);
@@ -180,8 +172,8 @@ final class FormerTopics {
 			return Optional.empty();
 		}
 		this.found.put(name, role);
-		this.topics.sideTopics().deny(name, false);
-		this.topics.sideTopics().registerFormer(name, role, !ends.isEmpty());
+		this.queue.topics().sideTopics().deny(name, false);
+		this.queue.topics().sideTopics().registerFormer(name, role, !ends.isEmpty());
 		commits.forEach((partition, commit) -> ends.remove(partition, commit.offset()));
 		if (!ends.isEmpty()) {
 			if (this.draining.add(name)) {
@@ -193,7 +185,7 @@ final class FormerTopics {
 			return Optional.empty();
 		}
 		this.draining.remove(name);
-		return Optional.of(Finding.of(Finding.Kind.TOPIC_DRAINED, name, this.time.now(),
+		return Optional.of(Finding.of(Finding.Kind.TOPIC_DRAINED, name, this.queue.time().now(),
 				"this instance does not write to this topic, and none of the queue's records waits there. "
 						+ "Delete it once all instances have this version and queue id, unless another group uses it:\n"
 						+ this.queue.cluster().scripts().delete(name)));

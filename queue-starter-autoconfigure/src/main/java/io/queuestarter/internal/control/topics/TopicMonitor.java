@@ -66,7 +66,7 @@ public final class TopicMonitor {
 
 	public TopicMonitor(Queue queue, TopicCatalog catalog, Commands commands, Runnable onPrepared) {
 		this.queue = queue;
-		this.formerTopics = new FormerTopics(queue, queue.topics(), catalog);
+		this.formerTopics = new FormerTopics(queue, catalog);
 		this.strandedCopies = new StrandedCopies(queue, catalog);
 		this.missingCopies = new MissingCopies(queue, commands);
 		this.onPrepared = onPrepared;
