@@ -1,8 +1,12 @@
 package io.queuestarter.pairwise;
 
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
+import java.util.stream.IntStream;
 
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -21,9 +25,16 @@ import io.queuestarter.internal.actuate.command.QueueAudit;
 import io.queuestarter.internal.actuate.command.QueueCommands;
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.control.commands.Commands;
+import io.queuestarter.internal.control.commands.FailingKeysCommand;
 import io.queuestarter.internal.control.commands.KeyCommand;
+import io.queuestarter.internal.control.commands.KeyCommands;
+import io.queuestarter.internal.control.commands.UnconfirmedException;
+import io.queuestarter.internal.engine.admission.KeyOutcome;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /** An operator skips or dead-letters all failing keys of a queue with one action. */
 @Tag("simulation")
@@ -92,25 +103,114 @@ class FailingKeysActionTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(booleans = { true, false })
-	void actionIsShownAsPartlyDoneIfAnInstanceLeaves(boolean hasBegun) {
-		start(4, 4_000, false);
+	@CsvSource({ "leave,false,false", "leave,true,false", "kill,true,false", "kill,true,true", "restart,false,true",
+			"restart,true,false" })
+	void actionFollowsItsPartitionsToOtherInstances(String how, boolean hasBegun, boolean isDeferred) {
+		start(4, 2_000, isDeferred);
 		KeyPlan plan = plan(DEAD_LETTER);
+		// Whoever runs a record now would not notice that its key was failing.
+		this.failing.stream().skip(4).forEach((trip) -> trip.isPoison = false);
 		if (hasBegun) {
-			execute(DEAD_LETTER, plan);
+			assertThat(execute(DEAD_LETTER, plan).getStatus()).isEqualTo(202);
 		}
-		this.world.leave(this.world.instances.get(1));
+		switch (how) {
+			case "leave" -> this.world.leave(this.world.instances.get(1));
+			case "kill" -> this.world.kill(this.world.instances.get(1));
+			default -> this.world.faults.restart(this.world.offsetReset, () -> {
+			});
+		}
 		if (!hasBegun) {
 			this.world.run(10_000);
 			execute(DEAD_LETTER, plan);
 		}
+		this.world.runUntil(180_000, () -> progress() != null && progress().done());
+
+		assertThat(progress()).isEqualTo(new KeyAction("failing-keys", false, "ann", "INC-7", true, false, 4, 4, null));
+		assertThat(this.failing).allMatch((trip) -> trip.letter != null && trip.successes == 0);
+		assertThat(this.healthy).allMatch((trip) -> trip.letter == null && trip.successes > 0);
+		assertThat(execute(DEAD_LETTER, plan).getStatus()).isEqualTo(404);
+	}
+
+	@Test
+	void actionIsDoneOnlyWhenItsResultIsCommitted() {
+		this.world = new Setup().with("ordering", "key")
+			.with("ledger.commit-interval", "5s")
+			.withReports()
+			.on(1, 1)
+			.start();
+		this.world.isWatched = false;
+		this.failing = this.world.send(6, (trip, number) -> {
+			trip.key = "closed-" + number % 2;
+			trip.isPoison = true;
+		});
+		this.world.run(20_000);
+
+		assertThat(execute(SKIP, plan(SKIP)).getStatus()).isEqualTo(200);
+
+		assertThat(this.world.kafka.lag()).isZero();
+	}
+
+	@Test
+	void actionIsShownAsPartlyDoneIfTheOffsetsAreResetMeanwhile() {
+		start(2, 4_000, false);
+		execute(DEAD_LETTER, plan(DEAD_LETTER));
+		this.failing.forEach((trip) -> trip.isPoison = false);
+
+		this.world.faults.resetToEarliest();
 		this.world.run(120_000);
 
 		String advice = progress().advice();
 		assertThat(advice).contains("remaining records run", "repeat the action with a new plan");
 		assertThat(progress())
-			.isEqualTo(new KeyAction("failing-keys", false, "ann", "INC-7", false, false, 4, 2, advice));
-		assertThat(execute(DEAD_LETTER, plan).getStatus()).isEqualTo(404);
+			.isEqualTo(new KeyAction("failing-keys", false, "ann", "INC-7", false, false, 2, 0, advice));
+		assertThat(this.failing).allMatch((trip) -> trip.successes == 1);
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { true, false })
+	void onlyTheFirstOwnerKnowsAKeyWhoseFailingRecordIsDeleted(boolean isFirstOwner) {
+		start(2, 1_600, false);
+		KeyPlan plan = plan(DEAD_LETTER);
+		this.failing.stream().skip(2).forEach((trip) -> trip.isPoison = false);
+		this.world.kafka.removed.add(this.world.kafka.records(World.TOPIC)
+			.stream()
+			.filter((record) -> record.partition() == 0 && record.offset() == 0)
+			.findAny()
+			.orElseThrow());
+
+		execute(DEAD_LETTER, plan);
+		if (!isFirstOwner) {
+			this.world.faults.restart(this.world.offsetReset, () -> {
+			});
+		}
+		this.world.run(90_000);
+
+		assertThat(progress().finishedKeys()).isEqualTo(isFirstOwner ? 2 : 1);
+		assertThat(progress().done()).isEqualTo(isFirstOwner);
+		assertThat(progress().running()).isFalse();
+	}
+
+	@Test
+	void keysThatDoNotFitIntoTheStoreAreLeftForTheNextPlan() {
+		this.world = new Setup().with("ordering", "key").withReports().on(1, 1).start();
+		this.world.run(5_000);
+		Commands commands = this.world.instances.get(0).commands;
+		Instant now = this.world.now();
+		Random random = new Random(1);
+		List<Command> parts = IntStream.range(0, 30)
+			.mapToObj((number) -> new FailingKeysCommand(KeyOutcome.SKIP, new TopicPartition("trips", 0),
+					now.toEpochMilli(), number, 99_999, now.toEpochMilli(), 300, 0,
+					random.longs(0, 3_000).distinct().limit(300).sorted().boxed().toList())
+				.command(now, "ann", "INC-7"))
+			.toList();
+
+		assertThatExceptionOfType(UnconfirmedException.class).isThrownBy(() -> commands.replace(List.of(), parts))
+			.withMessageContainingAll("of the 30 parts of the command are stored", "Too many commands");
+
+		commands.refresh();
+		List<Command> stored = commands.keyCommands().onFailingKeys();
+		assertThat(stored).hasSizeGreaterThanOrEqualTo(10).hasSameElementsAs(parts.subList(0, stored.size()));
+		this.world.operator.pause("");
 	}
 
 	@Test
@@ -195,6 +295,38 @@ class FailingKeysActionTests {
 
 		assertThat(instance.commands.keyCommands().inForce()).isEmpty();
 		assertThat(this.failing.stream().skip(1_000)).allMatch((trip) -> trip.starts.isEmpty());
+		assertThat(this.world.kafka.lag()).isZero();
+	}
+
+	/**
+	 * The other 940 keys fill the commit, so nothing but the commands can say that the
+	 * unread records of these keys must not run.
+	 */
+	@Tag("slow")
+	@Test
+	@Variant(of = "actionOnOneKeySaysWhyItWaitsAndEndsAfterTheActionOnAll")
+	void sixtyActionsStayInForceWhileOtherKeysStopThePartition() {
+		this.world = new Setup().with("ordering", "key").withReports().on(1, 1).start();
+		this.world.isWatched = false;
+		this.world.run(5_000);
+		List<Trip> all = this.world.send(36_000, (trip, number) -> {
+			trip.isPoison = number % 2 == 0;
+			trip.key = trip.isPoison ? "closed-" + (number / 2 % 1_000) : "open-" + number;
+		});
+		this.world.run(60_000);
+		IntStream.range(0, 60)
+			.mapToObj((key) -> "closed-" + key)
+			.forEach((key) -> this.world.operator.endKey(true,
+					all.stream().filter((trip) -> trip.key.equals(key)).toList()));
+		this.world.run(30_000);
+		KeyCommands commands = this.world.instances.get(0).commands.keyCommands();
+		assertThat(commands.inForce()).hasSize(60);
+
+		execute(SKIP, plan(SKIP));
+		this.world.run(45_000);
+
+		assertThat(commands.inForce()).isEmpty();
+		assertThat(all.stream().filter((trip) -> trip.isPoison && !trip.starts.isEmpty())).hasSize(1_000);
 		assertThat(this.world.kafka.lag()).isZero();
 	}
 
@@ -295,9 +427,8 @@ class FailingKeysActionTests {
 
 	private KeyAction progress() {
 		Instance instance = this.world.instances.get(0);
-		Command stored = instance.commands.keyCommands().onFailingKeys();
-		return (stored != null) ? KeyAction.ofFailingKeys(stored, instance.reports.of(instance.queue), this.world.now())
-				: null;
+		return KeyAction.ofFailingKeys(instance.commands.keyCommands().onFailingKeys(),
+				instance.reports.of(instance.queue));
 	}
 
 }

@@ -4,10 +4,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Tag;
@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.control.commands.Commands;
 import io.queuestarter.internal.control.commands.FailingKeysCommand;
+import io.queuestarter.internal.control.commands.FailingKeysPlan;
 import io.queuestarter.internal.control.commands.KeyCommand;
 import io.queuestarter.internal.control.commands.KeyCommands;
 import io.queuestarter.internal.control.commands.OneTimeCommands;
@@ -265,12 +266,13 @@ class KeyCommandTests {
 						text, key + text))))
 			.withMessageContaining("Too many commands");
 
-		commands.give(new FailingKeysCommand(KeyOutcome.DEAD_LETTER, now.toEpochMilli(), 1_000, Map.of()).command(now,
-				text, text));
-		commands.give(new Command(Command.Action.DEAD_LETTER_KEY, FailingKeysCommand.PLAN, now, now.plusSeconds(60),
-				text, ""));
+		commands.give(new FailingKeysCommand(KeyOutcome.DEAD_LETTER, new TopicPartition("trips", 0), now.toEpochMilli(),
+				0, 60_000, now.toEpochMilli(), 300, 0, LongStream.range(0, 300).boxed().toList())
+			.command(now, text, text));
+		commands.give(new Command(Command.Action.DEAD_LETTER_KEY, FailingKeysPlan.TARGET, now, now.plusSeconds(60),
+				text, "", Long.toString(now.toEpochMilli())));
 
-		assertThat(commands.keyCommands().onFailingKeys()).isNotNull();
+		assertThat(commands.keyCommands().onFailingKeys()).hasSize(1);
 	}
 
 	private static Setup ordered() {

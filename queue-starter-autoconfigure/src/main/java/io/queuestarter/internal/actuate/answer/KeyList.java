@@ -3,10 +3,7 @@ package io.queuestarter.internal.actuate.answer;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
@@ -56,8 +53,7 @@ public record KeyList(List<KeyDetail> keys, int failing, long behindFailing, int
 				group.partitions().values().stream().mapToInt((owned) -> owned.status().deferredKeys()).sum(),
 				group.isComplete(),
 				Stream
-					.concat(Stream.ofNullable(commands.onFailingKeys())
-						.map((command) -> KeyAction.ofFailingKeys(command, group, now)),
+					.concat(Stream.ofNullable(KeyAction.ofFailingKeys(commands.onFailingKeys(), group)),
 							commands.inForce().stream().map((command) -> KeyAction.of(command, group)))
 					.toList());
 	}
@@ -128,16 +124,13 @@ public record KeyList(List<KeyDetail> keys, int failing, long behindFailing, int
 		/** The target of the action on all failing keys. */
 		public static final String FAILING_KEYS = "failing-keys";
 
-		/** Time in which each instance reports on a new command. */
-		private static final Duration REPORTED_WITHIN = Duration.ofSeconds(15);
-
 		private static final String UNREAD = "Some of its records are not read yet, and it stays in force until they are. "
 				+ "If other failing keys stop the partition, fix their cause, or use the action dead-letter-failing-keys or skip-failing-keys.";
 
 		private static final String MORE_KEYS = "If it makes no progress, keys that have failed since the plan may stop a partition. "
 				+ "Repeat the action with a new plan, which includes the unfinished keys.";
 
-		private static final String PARTLY_DONE = "The other keys have moved to another instance, or their offsets were reset, "
+		private static final String PARTLY_DONE = "The offsets of the other keys were reset, or their failing records were deleted from the topic, "
 				+ "so their remaining records run. If they fail again, repeat the action with a new plan. "
 				+ "The action cancel-key removes this notice.";
 
@@ -150,23 +143,31 @@ public record KeyList(List<KeyDetail> keys, int failing, long behindFailing, int
 					isDone, !isDone, 1, isDone ? 1 : 0, isUnread ? UNREAD : null);
 		}
 
-		/** An instance reports its part while it works, and stores it at the end. */
-		public static KeyAction ofFailingKeys(Command stored, Group group, Instant now) {
-			FailingKeysCommand command = Objects.requireNonNull(FailingKeysCommand.of(stored));
-			Map<String, Integer> parts = new HashMap<>(command.finished());
-			group.fresh().forEach((report) -> report.status().commands().results().forEach((id, finished) -> {
-				if (id.startsWith(stored.id())) {
-					parts.putIfAbsent(id.substring(stored.id().length()), finished);
-				}
-			}));
-			int finished = parts.values().stream().mapToInt(Integer::intValue).sum();
-			boolean isDone = finished >= command.keys();
-			boolean isRunning = parts.size() > command.finished().size()
-					|| now.isBefore(stored.since().plus(REPORTED_WITHIN));
+		/**
+		 * The owner reports on a part while it works, and stores the result at the end.
+		 * @return {@code null} if there is no part
+		 */
+		public static @Nullable KeyAction ofFailingKeys(List<Command> parts, Group group) {
+			if (parts.isEmpty()) {
+				return null;
+			}
+			int keys = 0;
+			int finished = 0;
+			boolean isRunning = false;
+			for (Command stored : parts) {
+				FailingKeysCommand part = FailingKeysCommand.required(stored);
+				int ofPart = part.hasEnded() ? part.finished()
+						: group.results(stored).stream().reduce(part.finished(), Math::max);
+				keys += part.keys();
+				finished += ofPart;
+				isRunning |= !part.hasEnded() && ofPart < part.keys();
+			}
+			boolean isDone = finished >= keys;
 			boolean othersFail = group.fresh().stream().anyMatch((report) -> report.status().keys().failing() > 0);
 			String advice = isDone ? null : !isRunning ? PARTLY_DONE : othersFail ? MORE_KEYS : null;
-			return new KeyAction(FAILING_KEYS, command.outcome() == KeyOutcome.SKIP, stored.by(), stored.reason(),
-					isDone, !isDone && isRunning, command.keys(), finished, advice);
+			Command last = parts.get(parts.size() - 1);
+			return new KeyAction(FAILING_KEYS, last.action() == Command.Action.SKIP_KEY, last.by(), last.reason(),
+					isDone, isRunning, keys, finished, advice);
 		}
 
 	}

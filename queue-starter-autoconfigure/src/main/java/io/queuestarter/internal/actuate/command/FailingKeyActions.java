@@ -1,11 +1,16 @@
 package io.queuestarter.internal.actuate.command;
 
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.util.StringUtils;
@@ -20,6 +25,8 @@ import io.queuestarter.internal.control.browse.search.InvalidParameterException;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.control.commands.Commands;
 import io.queuestarter.internal.control.commands.FailingKeysCommand;
+import io.queuestarter.internal.control.commands.FailingKeysPlan;
+import io.queuestarter.internal.control.commands.KeyCommands;
 import io.queuestarter.internal.control.jobs.model.PlanEnds;
 import io.queuestarter.internal.engine.admission.KeyOutcome;
 import io.queuestarter.internal.engine.queue.Queue;
@@ -28,8 +35,8 @@ import io.queuestarter.internal.view.report.verdict.Group;
 
 /**
  * Handles the actions that skip or dead-letter all failing keys of a queue. For a plan,
- * each instance remembers its failing keys, and reports their number. The second request
- * stores a {@link FailingKeysCommand}.
+ * each instance reports its failing records, and the id of the plan holds their offsets.
+ * The second request stores them, as {@link FailingKeysCommand commands}.
  */
 record FailingKeyActions(QueueAudit audit, Reports reports) {
 
@@ -53,7 +60,7 @@ record FailingKeyActions(QueueAudit audit, Reports reports) {
 					+ " to add further keys to it, wait until it ends, or stop it with the action cancel-key.");
 		}
 		return StringUtils.hasText(planId) ? start(queue, outcome, planId, request, answer)
-				: plan(queue, outcome, request.by(), answer);
+				: plan(queue, outcome, request.by(), other, answer);
 	}
 
 	private static WebEndpointResponse<?> isRunning(String by, String remedy) {
@@ -64,13 +71,13 @@ record FailingKeyActions(QueueAudit audit, Reports reports) {
 	}
 
 	/** All instances must answer, because a late one would add keys that nobody saw. */
-	private WebEndpointResponse<?> plan(Queue queue, KeyOutcome outcome, String by,
+	private WebEndpointResponse<?> plan(Queue queue, KeyOutcome outcome, String by, @Nullable KeyAction other,
 			Function<CommandResult, Object> answer) {
 		Instant now = queue.time().brokerNow();
-		Command request = new Command(Command.Action.of(outcome), FailingKeysCommand.PLAN, now,
-				now.plus(GroupCommands.SHORT_VALIDITY), by, "");
+		String valid = Objects.toString(keyCommands(queue).validPlans(), Long.toString(now.toEpochMilli()));
+		Command request = new Command(Command.Action.of(outcome), FailingKeysPlan.TARGET, now,
+				now.plus(PlanId.VALIDITY), by, "", valid);
 		Group group = new GroupCommands(this.reports).askAll(queue, request);
-		QueueControl.of(queue).commands().end(request.target());
 		if (!group.isComplete() || !GroupCommands.haveAnswered(group, request)) {
 			return Problem
 				.of("queue/plan-incomplete", "Not all instances have answered", 503,
@@ -78,11 +85,15 @@ record FailingKeyActions(QueueAudit audit, Reports reports) {
 						"Try again when the group is stable, and all its instances have this version.")
 				.response();
 		}
-		int keys = group.results(request).stream().mapToInt(Integer::intValue).sum();
+		List<FailingKeysCommand> parts = FailingKeysPlan.parts(queue, request,
+				group.fresh().stream().flatMap((report) -> report.status().commands().results().keySet().stream()));
+		int keys = parts.stream().mapToInt(FailingKeysCommand::keys).sum()
+				+ ((other != null && other.running()) ? other.keys() - other.finishedKeys() : 0);
 		long records = group.fresh().stream().mapToLong((report) -> report.status().keys().behindFailing()).sum();
-		PlanId id = new PlanId(
-				queue.id(), now.plus(PlanId.VALIDITY), Map.of("failing-keys", outcome.id(), "keys",
-						Integer.toString(keys), "records", Long.toString((keys > 0) ? Math.max(keys, records) : 0)),
+		PlanId id = new PlanId(queue.id(), now.plus(PlanId.VALIDITY),
+				Map.of("failing-keys", outcome.id(), "keys", Integer.toString(keys), "records",
+						Long.toString((keys > 0) ? Math.max(keys, records) : 0), "valid", valid, "parts",
+						parts.stream().map(FailingKeysCommand::text).collect(Collectors.joining(" "))),
 				new PlanEnds(Map.of(), Map.of()));
 		return new WebEndpointResponse<>(answer.apply(new CommandResult(false, ONLY_A_PLAN, describe(id))));
 	}
@@ -103,22 +114,37 @@ record FailingKeyActions(QueueAudit audit, Reports reports) {
 			return KeyActions
 				.unknownPlan("'planId' is no plan for this action and queue, is incomplete or has expired.");
 		}
-		KeyPlan plan = describe(id);
+		if (!id.parameters().getOrDefault("valid", "").equals(keyCommands(queue).validPlans())) {
+			return KeyActions.unknownPlan("The offsets were reset after this plan.");
+		}
 		long planMillis = id.expires().minus(PlanId.VALIDITY).toEpochMilli();
-		Command stored = new FailingKeysCommand(outcome, planMillis, plan.keys(), Map.of()).command(now, request.by(),
-				request.requiredReason());
-		Commands commands = QueueControl.of(queue).commands();
-		Command last = commands.keyCommands().onFailingKeys();
-		FailingKeysCommand executed = (last != null) ? FailingKeysCommand.of(last) : null;
-		if (plan.keys() <= 0 || (executed != null && executed.planMillis() == planMillis)) {
-			return KeyActions.unknownPlan("The plan has no keys, or was executed already.");
+		String reason = request.requiredReason();
+		Map<TopicPartition, OffsetAndMetadata> commits = queue.cluster().groups().commits(queue.group());
+		List<Command> parts = Stream.of(id.parameters().getOrDefault("parts", "").split(" "))
+			.flatMap((text) -> Stream.ofNullable(FailingKeysCommand.parse(outcome, text)))
+			.filter((part) -> queue.topics().consumes(part.partition().topic()))
+			.map((part) -> part.withoutRecovered(commits.get(part.partition())).command(now, request.by(), reason))
+			.toList();
+		List<Command> earlier = keyCommands(queue).onFailingKeys();
+		if (parts.isEmpty()
+				|| earlier.stream().anyMatch((part) -> FailingKeysCommand.required(part).planMillis() == planMillis)) {
+			return KeyActions.unknownPlan("The plan has no new keys, or was executed already.");
 		}
-		if (last != null && last.since().toEpochMilli() > planMillis
-				&& KeyAction.ofFailingKeys(last, this.reports.of(queue), now).running()) {
-			return isRunning(last.by(), "It began after this plan. Make a new plan, which includes its keys.");
+		// The parts that still run continue, and the others are replaced.
+		Group before = this.reports.of(queue);
+		List<String> ended = new ArrayList<>();
+		for (Command part : earlier) {
+			if (!Objects.requireNonNull(KeyAction.ofFailingKeys(List.of(part), before)).running()) {
+				ended.add(part.target());
+			}
+			else if (part.since().toEpochMilli() > planMillis) {
+				return isRunning(part.by(), "It began after this plan. Make a new plan, which includes its keys.");
+			}
 		}
-		QueueCommands.audited(() -> commands.give(stored),
-				() -> this.audit.publishKeyAction("QUEUE_KEY_" + stored.action().past(), queue.id(), plan, stored));
+		KeyPlan plan = describe(id);
+		Command first = parts.get(0);
+		QueueCommands.audited(() -> QueueControl.of(queue).commands().replace(ended, parts),
+				() -> this.audit.publishKeyAction("QUEUE_KEY_" + first.action().past(), queue.id(), plan, first));
 		Group group = this.reports.await(queue, (current) -> {
 			KeyAction action = stored(queue, current);
 			return action == null || !action.running();
@@ -145,7 +171,8 @@ record FailingKeyActions(QueueAudit audit, Reports reports) {
 					List.of("an action on keys that is in force; there is none for all failing keys"));
 		}
 		String reason = request.requiredReason();
-		QueueCommands.audited(() -> commands.end(FailingKeysCommand.TARGET), () -> this.audit
+		List<String> parts = commands.keyCommands().onFailingKeys().stream().map(Command::target).toList();
+		QueueCommands.audited(() -> commands.replace(parts, List.of()), () -> this.audit
 			.publishCommand("QUEUE_KEY_CANCELLED", queue.id(), action.target(), request.by(), reason, null));
 		CommandResult result = KeyActions.awaitEnd(this.reports, queue, FailingKeysCommand.TARGET);
 		return new CommandResult(result.carriedOut(), progressOf(action) + " " + result.detail());
@@ -156,8 +183,11 @@ record FailingKeyActions(QueueAudit audit, Reports reports) {
 	}
 
 	private static @Nullable KeyAction stored(Queue queue, Group group) {
-		Command stored = QueueControl.of(queue).commands().keyCommands().onFailingKeys();
-		return (stored != null) ? KeyAction.ofFailingKeys(stored, group, queue.time().brokerNow()) : null;
+		return KeyAction.ofFailingKeys(keyCommands(queue).onFailingKeys(), group);
+	}
+
+	private static KeyCommands keyCommands(Queue queue) {
+		return QueueControl.of(queue).commands().keyCommands();
 	}
 
 }

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.internal.engine.admission.KeyOutcome;
+import io.queuestarter.internal.engine.journal.OperatorAction;
 
 /**
  * A command of an operator to a queue, on all its instances. Pauses and limits stay in
@@ -73,6 +74,11 @@ public record Command(Action action, String target, Instant since, @Nullable Ins
 		int dash = partitionName.lastIndexOf('-');
 		return partitionName.matches(".+-\\d{1,9}") ? new TopicPartition(partitionName.substring(0, dash),
 				Integer.parseInt(partitionName.substring(dash + 1))) : null;
+	}
+
+	/** Who gave it, when and why, for the journal. */
+	OperatorAction operatorAction() {
+		return new OperatorAction(this.since, this.by, this.reason, null, null);
 	}
 
 	/** The offset of the target, which must be a record. */

@@ -85,8 +85,8 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 	/** Up to this many commands for single keys keep the form that all versions read. */
 	private static final int MAX_UNPACKED_KEYS = 12;
 
-	/** Characters that the action on all failing keys, or its plan, takes at most. */
-	private static final int FAILING_KEYS_LENGTH = 220;
+	/** Characters that an action on a few failing keys, or its plan, takes. */
+	private static final int FAILING_KEYS_LENGTH = 260;
 
 	private static final String ELLIPSIS = "...";
 
@@ -169,7 +169,7 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 		if (line.action() != Command.Action.RETRY || parts.length != 3) {
 			return null;
 		}
-		boolean isForKeys = parts[2].startsWith(FailingKeysCommand.TARGET) || KeyCommand.partitionOf(parts[2]) != null;
+		boolean isForKeys = parts[2].equals(FailingKeysPlan.TARGET) || KeysCommand.partitionOf(parts[2]) != null;
 		for (KeyOutcome outcome : KeyOutcome.values()) {
 			if (isForKeys && parts[0].equals(Command.Action.CANCEL_JOB.name())
 					&& parts[1].startsWith(outcome.id() + "_")) {
@@ -194,8 +194,8 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 	/**
 	 * Formats the metadata for a commit.
 	 * @param reservesPause whether to pad it, so that a broker that accepts this text
-	 * also accepts it with a pause of the whole queue, and with the action on all failing
-	 * keys
+	 * also accepts it with a pause of the whole queue, and with an action on a few
+	 * failing keys
 	 */
 	String text(boolean reservesPause) {
 		String changes = this.writers.entrySet()
@@ -206,8 +206,8 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 		List<Command> ofKeys = this.commands.stream().filter(PackedKeyCommands::canHold).toList();
 		if (reservesPause && !ofKeys.isEmpty()) {
 			// Commands for single keys may wait until that action frees their partition.
-			padding += FAILING_KEYS_LENGTH * (int) Stream.of(FailingKeysCommand.TARGET, FailingKeysCommand.PLAN)
-				.filter((target) -> this.commands.stream().map(Command::target).noneMatch(target::equals))
+			padding += FAILING_KEYS_LENGTH * (int) Stream.of(FailingKeysCommand.TARGET, FailingKeysPlan.TARGET)
+				.filter((target) -> this.commands.stream().noneMatch((command) -> command.target().startsWith(target)))
 				.count();
 		}
 		List<Command> lines = new ArrayList<>();
@@ -319,7 +319,7 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 
 	boolean isForSourceRecord(Command command) {
 		TopicPartition partition = command.action().isForRecord() ? Command.partitionOf(command.target())
-				: KeyCommand.partitionOf(command.target());
+				: KeysCommand.partitionOf(command.target());
 		return partition != null && this.source != null && partition.topic().equals(this.source.topic());
 	}
 

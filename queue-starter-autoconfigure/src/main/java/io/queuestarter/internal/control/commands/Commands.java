@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
-import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -201,7 +200,7 @@ public final class Commands {
 	 * @throws QueueException if the broker did not accept or confirm it
 	 */
 	public void give(Command command) {
-		change(command.target(), List.of(command));
+		replace(List.of(), List.of(command));
 	}
 
 	/**
@@ -209,38 +208,31 @@ public final class Commands {
 	 * @throws QueueException if the broker did not accept or confirm the change
 	 */
 	public void end(String target) {
-		change(target, List.of());
+		replace(List.of(target), List.of());
 	}
 
 	/**
-	 * Changes a command, unless it was ended or replaced meanwhile.
-	 * @throws QueueException if the broker did not accept the change
+	 * Ends and gives several commands, and reads them back after a moment, because
+	 * another instance may have overwritten them. If a slower instance overwrites them
+	 * even later, the next {@link #refresh()} repairs that.
+	 * @param ended the targets of the commands to end
+	 * @throws QueueException if the broker did not accept or confirm a change
 	 */
-	void amend(Command command, UnaryOperator<Command> change) {
+	public void replace(List<String> ended, List<Command> added) {
 		synchronized (this.store) {
-			if (this.known.stream().anyMatch((last) -> last.isSame(command) && !change.apply(last).equals(last))) {
-				this.store.read();
-				this.store.commands()
-					.stream()
-					.filter(command::isSame)
-					.forEach((stored) -> this.store.change(stored.target(), List.of(change.apply(stored))));
-				applyStored();
+			ended.forEach((target) -> this.store.change(target, List.of()));
+			for (int stored = 0; stored < added.size(); stored++) {
+				try {
+					store(added.get(stored));
+				}
+				catch (QueueException ex) {
+					if (stored == 0) {
+						throw ex;
+					}
+					throw new UnconfirmedException("Only " + stored + " of the " + added.size()
+							+ " parts of the command are stored, and are carried out. " + ex.getMessage(), ex);
+				}
 			}
-		}
-	}
-
-	/**
-	 * Stores a change, and reads it back after a moment, because another instance may
-	 * have overwritten it. If a slower instance overwrites it even later, the next
-	 * {@link #refresh()} repairs that.
-	 */
-	private void change(String target, List<Command> added) {
-		synchronized (this.store) {
-			this.store.change(target, added);
-			added.stream()
-				.filter((command) -> !this.store.commands().contains(command))
-				.forEach((command) -> LOGGER.info("Queue '{}' stores this command with a shorter text: {}",
-						this.queue.id(), command));
 			applyStored();
 		}
 		for (int round = 0; round < MAX_CONFIRMATIONS; round++) {
@@ -250,6 +242,13 @@ public final class Commands {
 		}
 		throw new UnconfirmedException("Other instances keep changing the commands of queue '" + this.queue.id()
 				+ "'; this command may not be in force", null);
+	}
+
+	private void store(Command command) {
+		this.store.change(command.target(), List.of(command));
+		if (!this.store.commands().contains(command)) {
+			LOGGER.info("Queue '{}' stores this command with a shorter text: {}", this.queue.id(), command);
+		}
 	}
 
 	/**
@@ -406,7 +405,7 @@ public final class Commands {
 	 * source partition, or null if none is known.
 	 */
 	private @Nullable TopicPartition partitionOfTarget(String target) {
-		TopicPartition ofKey = KeyCommand.partitionOf(target);
+		TopicPartition ofKey = KeysCommand.partitionOf(target);
 		TopicPartition partition = (ofKey != null) ? ofKey : Command.partitionOf(target);
 		// The name of a lane, such as eu-1, can look like a partition.
 		if (partition != null && this.queue.engines().stream().noneMatch((engine) -> engine.lane().equals(target))) {

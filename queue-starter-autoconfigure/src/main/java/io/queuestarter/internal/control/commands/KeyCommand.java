@@ -3,6 +3,7 @@ package io.queuestarter.internal.control.commands;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -13,7 +14,10 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
+import io.queuestarter.internal.engine.admission.KeyDirective;
 import io.queuestarter.internal.engine.admission.KeyOutcome;
+import io.queuestarter.internal.engine.delivery.DeliveryOrder;
+import io.queuestarter.internal.engine.queue.Queue;
 
 /**
  * A command to skip or dead-letter the records of one key. It does not hold the key,
@@ -26,7 +30,7 @@ import io.queuestarter.internal.engine.admission.KeyOutcome;
  * which it may be scheduled
  */
 public record KeyCommand(KeyOutcome outcome, TopicPartition partition, long firstOffset, long lastOffset,
-		long sampleOffset, long sampleTimestamp, long latestMillis) {
+		long sampleOffset, long sampleTimestamp, long latestMillis) implements KeysCommand {
 
 	private static final Pattern TEXT = Pattern.compile(
 			"/key/([\\w.-]+)-(\\d{1,9})@(\\d{1,18})-(\\d{1,18})/(skip|dead-letter)_(\\d{1,18})_(-?\\d{1,19})_(\\d{1,19})");
@@ -55,11 +59,6 @@ public record KeyCommand(KeyOutcome outcome, TopicPartition partition, long firs
 		catch (NumberFormatException ex) {
 			return null;
 		}
-	}
-
-	/** The partition in the target of such a command, or null for another target. */
-	static @Nullable TopicPartition partitionOf(String target) {
-		return target.matches("/key/[^/@]+@[^/]+/") ? Command.partitionOf(target.split("[/@]", -1)[2]) : null;
 	}
 
 	/** The text for the id of a plan. */
@@ -98,8 +97,17 @@ public record KeyCommand(KeyOutcome outcome, TopicPartition partition, long firs
 		return (record != null && record.timestamp() == this.sampleTimestamp) ? record : null;
 	}
 
-	/** The text for the log and for dead letters. */
-	String describe(Command stored) {
+	@Override
+	public List<KeyDirective> directives(Queue queue, Command stored, LetterScanner scanner) {
+		ConsumerRecord<byte[], byte[]> sample = readSample(scanner, READ_TIMEOUT);
+		return (sample == null) ? List.of()
+				: List.of(new KeyDirective(this.partition, DeliveryOrder.keyOf(this.partition, sample.key()),
+						queue.settings().lanes().rules().of(sample.headers()).lane(), this.firstOffset, this.lastOffset,
+						this.latestMillis, this.latestMillis, this.outcome, stored.operatorAction(), describe(stored)));
+	}
+
+	@Override
+	public String describe(Command stored) {
 		return Text.oneLine("records of one key in " + range() + " " + this.outcome.pastTense() + " by " + stored.by()
 				+ ": " + stored.reason());
 	}

@@ -13,7 +13,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
-import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -26,19 +25,19 @@ import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.ReadAccess;
 import io.queuestarter.internal.engine.admission.KeyDirective;
 import io.queuestarter.internal.engine.admission.KeyOutcome;
-import io.queuestarter.internal.engine.delivery.DeliveryOrder;
-import io.queuestarter.internal.engine.journal.OperatorAction;
+import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.queue.KeyEnding;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * Carries out each {@link KeyCommand} of a queue. Every instance reads the key, and gives
- * its engine a directive, so that a new owner runs no covered record. Until an instance
- * knows the key, it pauses the partition.
+ * Carries out each {@link KeysCommand} of a queue. An instance reads its keys, and gives
+ * its engine a directive for each, so that a new owner runs no covered record. Until an
+ * instance knows the keys, it pauses the partition.
  * <p>
- * The owner removes a command when its {@link KeyEnding} is done. The action on all
- * failing keys shares the background task. <em>Thread-safe</em>; one thread calls
- * {@link #proceed()}.
+ * The owner ends a command when each {@link KeyEnding} is done, and that is committed.
+ * The result of a command for one key is one of the constants. That of a
+ * {@link FailingKeysCommand} is the number of its finished keys. <em>Thread-safe</em>;
+ * one thread calls {@link #proceed()}.
  */
 public final class KeyCommands {
 
@@ -61,8 +60,6 @@ public final class KeyCommands {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(KeyCommands.class);
 
-	private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
-
 	private static final Duration UNTIL_WOKEN = Duration.ofDays(36_500);
 
 	private static final Duration MIN_PAUSE = Duration.ofMillis(5);
@@ -72,18 +69,28 @@ public final class KeyCommands {
 	/** A finished command stays this long, and two commit intervals, for a next owner. */
 	private static final Duration COMMIT_TIME = Duration.ofSeconds(10);
 
+	/** An action on all failing keys is shown this long after all its parts are done. */
+	private static final Duration SHOWN_FOR = Duration.ofMinutes(1);
+
 	private final Queue queue;
 
 	private final Commands commands;
 
 	private final RecurringTask task;
 
-	private final FailingKeys failingKeys;
+	/** Volatile; replaced when a part changes. */
+	private volatile Parts parts = new Parts(List.of(), Map.of(), false, 0);
 
-	/** Volatile; the stored action on all failing keys, or null. */
-	private volatile @Nullable Command onFailingKeys;
+	/** Volatile; the stored request for a {@link FailingKeysPlan}, or null. */
+	private volatile @Nullable Command planRequest;
 
-	/** Volatile; the commands in force, by id. */
+	/** Volatile; empty unless that request is new. */
+	private volatile Map<String, Integer> planAnswer = Map.of();
+
+	/** Volatile; whether offsets were reset since that request. */
+	private volatile boolean arePlansOutdated;
+
+	/** Volatile; the commands in force that have not ended, by id. */
 	private volatile Map<String, Run> runs = Map.of();
 
 	/** Partitions whose offsets were reset before the commands were read. */
@@ -92,7 +99,6 @@ public final class KeyCommands {
 	KeyCommands(Queue queue, Commands commands) {
 		this.queue = queue;
 		this.commands = commands;
-		this.failingKeys = new FailingKeys(queue, commands);
 		this.task = new RecurringTask(this::proceed, queue::isClosed);
 	}
 
@@ -100,14 +106,20 @@ public final class KeyCommands {
 		return this.task;
 	}
 
-	/** The stored action on all failing keys, which may have ended; or null. */
-	public @Nullable Command onFailingKeys() {
-		return this.onFailingKeys;
+	/** The stored parts of the action on all failing keys, the oldest first. */
+	public List<Command> onFailingKeys() {
+		return this.parts.stored();
+	}
+
+	/** Names the plans for all failing keys that are valid, or is null if none is. */
+	public @Nullable String validPlans() {
+		Command request = this.planRequest;
+		return (request != null && !this.arePlansOutdated) ? request.value() : null;
 	}
 
 	/** The stored commands for single keys that are in force. */
 	public List<Command> inForce() {
-		return this.runs.values().stream().map((run) -> run.stored).toList();
+		return this.runs.values().stream().filter(Run::isForOneKey).map((run) -> run.stored).toList();
 	}
 
 	/**
@@ -128,20 +140,15 @@ public final class KeyCommands {
 		if (this.queue.pausesAndLimits().areKnown()) {
 			this.resetUnread.removeAll(reset);
 		}
-		Map<String, Run> next = new LinkedHashMap<>();
 		List<Command> inForce = stored.stream().filter((command) -> !command.isOver(now)).toList();
-		this.onFailingKeys = inForce.stream()
-			.filter((command) -> FailingKeysCommand.of(command) != null)
-			.findAny()
-			.orElse(null);
-		if (this.failingKeys.follow(inForce, reset, now)) {
-			this.task.wake();
-		}
+		followPlan(inForce, !reset.isEmpty(), now);
+		followParts(inForce);
+		Map<String, Run> next = new LinkedHashMap<>();
 		for (Command command : inForce) {
-			KeyCommand parsed = KeyCommand.of(command);
-			if (parsed != null) {
-				next.put(command.id(), Objects.requireNonNullElseGet(this.runs.get(command.id()),
-						() -> new Run(command, parsed, this.queue.time().nanoTime())));
+			Run run = this.runs.get(command.id());
+			run = (run != null && Objects.equals(run.stored.value(), command.value())) ? run : begin(command);
+			if (run != null) {
+				next.put(command.id(), run);
 			}
 		}
 		next.values()
@@ -154,21 +161,63 @@ public final class KeyCommands {
 		}
 	}
 
+	private @Nullable Run begin(Command stored) {
+		FailingKeysCommand part = FailingKeysCommand.of(stored);
+		KeysCommand command = (part != null && !part.hasEnded()) ? part : KeyCommand.of(stored);
+		return (command != null) ? new Run(stored, command, this.queue.time().nanoTime()) : null;
+	}
+
+	private void followPlan(List<Command> inForce, boolean isReset, Instant now) {
+		Command request = inForce.stream()
+			.filter((command) -> command.target().equals(FailingKeysPlan.TARGET))
+			.findAny()
+			.orElse(null);
+		Command before = this.planRequest;
+		this.arePlansOutdated = request != null && (isReset
+				|| (this.arePlansOutdated && before != null && Objects.equals(before.value(), request.value())));
+		this.planRequest = request;
+		if (this.arePlansOutdated) {
+			this.task.wake();
+		}
+		if (request == null || now.isAfter(request.since().plus(FailingKeysPlan.ANSWERED_FOR))) {
+			this.planAnswer = Map.of();
+		}
+		else if (!this.planAnswer.containsKey(request.id())) {
+			this.planAnswer = FailingKeysPlan.answer(this.queue, request);
+		}
+	}
+
+	private void followParts(List<Command> inForce) {
+		List<Command> stored = inForce.stream()
+			.filter((command) -> command.target().startsWith(FailingKeysCommand.TARGET))
+			.filter((command) -> this.parts.stored().contains(command) || FailingKeysCommand.of(command) != null)
+			.toList();
+		if (!stored.equals(this.parts.stored())) {
+			Map<String, Integer> results = new LinkedHashMap<>();
+			boolean areDone = !stored.isEmpty();
+			for (Command command : stored) {
+				FailingKeysCommand part = FailingKeysCommand.required(command);
+				results.put(command.id(), part.finished());
+				areDone &= part.finished() >= part.keys();
+			}
+			results.values().removeIf((finished) -> finished == 0);
+			this.parts = new Parts(stored, results, areDone, this.queue.time().nanoTime());
+			this.task.wake();
+		}
+	}
+
 	/**
 	 * The first that covers a record decides. Among the commands for single keys, that is
 	 * the newest. The action on all failing keys never skips what such a command saves as
 	 * dead letters, nor the other way round.
 	 */
 	List<KeyDirective> directives() {
-		Stream<KeyDirective> ofSingleKeys = this.runs.values()
+		return this.runs.values()
 			.stream()
 			.filter((run) -> !run.isReset)
-			.sorted(Comparator.comparing((Run run) -> run.stored.since()).reversed())
-			.flatMap((run) -> Stream.ofNullable(run.ending))
-			.map(KeyEnding::directive);
-		List<KeyDirective> ofAll = this.failingKeys.directives().toList();
-		boolean goFirst = !ofAll.isEmpty() && ofAll.get(0).outcome() == KeyOutcome.DEAD_LETTER;
-		return (goFirst ? Stream.concat(ofAll.stream(), ofSingleKeys) : Stream.concat(ofSingleKeys, ofAll.stream()))
+			.sorted(Comparator.comparingInt(Run::precedence).thenComparing((run) -> run.stored.since()).reversed())
+			.flatMap((run) -> run.endings.stream())
+			.map(KeyEnding::directive)
 			.toList();
 	}
 
@@ -180,11 +229,14 @@ public final class KeyCommands {
 			.map((run) -> run.command.partition().toString());
 	}
 
-	/** For the commands whose partition this instance owns, how far they are, by id. */
+	/**
+	 * For the commands whose partition this instance owns, how far they are, by id. The
+	 * answer to a request for a plan is among them.
+	 */
 	Map<String, Integer> results() {
-		Map<String, Integer> results = new LinkedHashMap<>();
+		Map<String, Integer> results = new LinkedHashMap<>(this.planAnswer);
+		results.putAll(this.parts.results());
 		this.runs.forEach((id, run) -> Stream.ofNullable(run.result).forEach((result) -> results.put(id, result)));
-		this.failingKeys.addResults(results);
 		return results;
 	}
 
@@ -193,37 +245,36 @@ public final class KeyCommands {
 		readKeys();
 		Collection<Run> current = this.runs.values();
 		KeyEnding.proceed(this.queue,
-				current.stream()
-					.filter((run) -> !run.isReset)
-					.flatMap((run) -> Stream.ofNullable(run.ending))
-					.toList());
-		Duration commitTime = COMMIT_TIME
-			.plus(this.queue.settings().properties().ledger().commitInterval().multipliedBy(2));
+				current.stream().filter((run) -> !run.isReset).flatMap((run) -> run.endings.stream()).toList());
 		for (Run run : current) {
 			if (run.isReset) {
 				LOGGER.warn("Queue '{}' drops a command, because the offsets of its partition were reset: {}",
 						this.queue.id(), run.command.describe(run.stored));
-				this.commands.end(run.stored.target());
+				end(run, 0);
 			}
 			else if (run.isRead) {
-				setResult(run, resultOf(run));
-				removeIfOver(run, commitTime);
+				proceed(run);
 			}
 		}
-		return Stream
-			.concat(current.stream().map(Run::progressNanos), Stream.ofNullable(this.failingKeys.proceed(commitTime)))
+		if (this.arePlansOutdated) {
+			this.commands.end(FailingKeysPlan.TARGET);
+		}
+		Duration whenIdle = this.parts.areDone() ? removeWhenShown(this.parts) : UNTIL_WOKEN;
+		return current.stream()
+			.map(Run::progressNanos)
 			.map((nanos) -> Duration.ofNanos(this.queue.time().nanoTime() - nanos))
 			.map((idle) -> Collections.min(List.of(MAX_PAUSE, MIN_PAUSE.plus(idle.dividedBy(2)))))
 			.min(Comparator.naturalOrder())
-			.orElse(UNTIL_WOKEN);
+			.orElse(whenIdle);
 	}
 
 	private void readKeys() {
 		QueueException failure = null;
 		for (Run run : this.runs.values()) {
 			try {
-				if (!run.isRead) {
-					readKey(run);
+				// Reading thousands of samples is left to the owner.
+				if (!run.isRead && (run.isForOneKey() || this.queue.recordsOf(run.command.partition()) != null)) {
+					readKeys(run);
 				}
 			}
 			catch (QueueException ex) {
@@ -241,21 +292,14 @@ public final class KeyCommands {
 		}
 	}
 
-	private void readKey(Run run) {
-		KeyCommand command = run.command;
+	private void readKeys(Run run) {
 		try (LetterScanner scanner = LetterScanner.open(ReadAccess.of(this.queue), this.queue.time()::nanoTime)) {
-			ConsumerRecord<byte[], byte[]> sample = command.readSample(scanner, READ_TIMEOUT);
-			if (sample != null) {
-				KeyDirective directive = new KeyDirective(command.partition(),
-						DeliveryOrder.keyOf(command.partition(), sample.key()),
-						this.queue.settings().lanes().rules().of(sample.headers()).lane(), command.firstOffset(),
-						command.lastOffset(), command.latestMillis(), command.latestMillis(), command.outcome(),
-						new OperatorAction(run.stored.since(), run.stored.by(), run.stored.reason(), null, null),
-						command.describe(run.stored));
-				KeyEnding ending = new KeyEnding(directive, this.queue.time().nanoTime());
-				run.isRefused = mustRefuse(run, ending);
-				run.ending = run.isRefused ? null : ending;
-			}
+			List<KeyEnding> endings = run.command.directives(this.queue, run.stored, scanner)
+				.stream()
+				.map((directive) -> new KeyEnding(directive, this.queue.time().nanoTime()))
+				.toList();
+			run.isRefused = run.isForOneKey() && endings.stream().anyMatch((ending) -> mustRefuse(run, ending));
+			run.endings = run.isRefused ? List.of() : endings;
 		}
 		run.isRead = true;
 		this.commands.apply();
@@ -271,32 +315,58 @@ public final class KeyCommands {
 				&& ending.hasEarlierRecord(this.queue);
 	}
 
-	private @Nullable Integer resultOf(Run run) {
-		KeyEnding ending = run.ending;
-		if (ending == null) {
-			boolean isOwner = this.queue.recordsOf(run.command.partition()) != null;
-			return !isOwner ? null : run.isRefused ? NOT_FIRST : KEY_UNKNOWN;
+	/** Reports how far a command is, and ends it some time after its last record. */
+	private void proceed(Run run) {
+		PartitionView view = this.queue.partitions()
+			.stream()
+			.filter((each) -> each.partition().equals(run.command.partition()))
+			.findAny()
+			.orElse(null);
+		long now = this.queue.time().nanoTime();
+		int done = (int) run.endings.stream().filter(KeyEnding::isDone).count();
+		boolean isDone = view != null && done == run.endings.size();
+		if (!isDone || !run.isDone) {
+			run.unfinishedNanos = now;
 		}
-		return switch (ending.state()) {
-			case ELSEWHERE -> null;
-			case BEGUN -> BEGUN;
-			case DONE -> DONE;
-		};
+		run.isDone = isDone;
+		boolean isCommitted = view != null && isDone && view.commit().savedNanos() - run.unfinishedNanos > 0;
+		setResult(run, (view != null) ? run.resultOf(done, isCommitted) : null);
+		Duration commitTime = COMMIT_TIME
+			.plus(this.queue.settings().properties().ledger().commitInterval().multipliedBy(2));
+		if (isCommitted && now - run.unfinishedNanos >= commitTime.toNanos()) {
+			end(run, done);
+		}
 	}
 
-	private void removeIfOver(Run run, Duration commitTime) {
-		if (!Objects.equals(run.result, BEGUN) && run.result != null
-				&& this.queue.time().nanoTime() - run.progressNanos() >= commitTime.toNanos()
-				&& this.queue.partitions()
-					.stream()
-					.anyMatch((view) -> view.partition().equals(run.command.partition())
-							&& view.commit().failingSince() == null)) {
-			// A new command may have the same target.
-			this.commands.refresh();
-			if (this.runs.containsValue(run)) {
-				this.commands.end(run.stored.target());
-			}
+	/** A part of the action on all failing keys leaves its result behind. */
+	private void end(Run run, int finishedKeys) {
+		// It may be cancelled by now, and a new command may have the same target.
+		this.commands.refresh();
+		if (!this.runs.containsValue(run)) {
+			return;
 		}
+		if (run.command instanceof FailingKeysCommand part) {
+			FailingKeysCommand ended = part.ended(finishedKeys);
+			this.commands.give(ended.command(run.stored.since(), run.stored.by(), run.stored.reason()));
+			LOGGER.warn("Queue '{}' has finished {} of {} failing keys in {}", this.queue.id(), ended.finished(),
+					ended.keys(), ended.partition());
+		}
+		else {
+			this.commands.end(run.stored.target());
+		}
+	}
+
+	/**
+	 * The owner of the first part removes an action that is done. Any other stays until
+	 * an operator removes or replaces it, so that nobody misses that.
+	 * @return the time until the next call
+	 */
+	private Duration removeWhenShown(Parts shown) {
+		if (shown.areDone() && this.queue.time().nanoTime() - shown.sinceNanos() >= SHOWN_FOR.toNanos()
+				&& this.queue.recordsOf(FailingKeysCommand.required(shown.stored().get(0)).partition()) != null) {
+			this.commands.replace(shown.stored().stream().map(Command::target).toList(), List.of());
+		}
+		return MAX_PAUSE;
 	}
 
 	private void setResult(Run run, @Nullable Integer result) {
@@ -304,14 +374,19 @@ public final class KeyCommands {
 			return;
 		}
 		if (result != null && run.result == null) {
-			LOGGER.warn("Queue '{}': {}{}", this.queue.id(), run.command.describe(run.stored),
-					(result == KEY_UNKNOWN) ? ". Nothing is done, because the record that names the key is deleted"
-							: (result == NOT_FIRST)
-									? ". Nothing is done, because an earlier record of the key is unfinished" : "");
+			LOGGER.warn("Queue '{}': {}{}", this.queue.id(), run.command.describe(run.stored), run.remark());
 		}
 		run.result = result;
 		run.changedNanos = this.queue.time().nanoTime();
 		this.commands.changed();
+	}
+
+	/**
+	 * The stored parts of the action on all failing keys, and since when they are so.
+	 *
+	 * @param results their finished keys by id, for instances that have not read them yet
+	 */
+	private record Parts(List<Command> stored, Map<String, Integer> results, boolean areDone, long sinceNanos) {
 	}
 
 	/** The state of one command on this instance. */
@@ -319,12 +394,12 @@ public final class KeyCommands {
 
 		private final Command stored;
 
-		private final KeyCommand command;
+		private final KeysCommand command;
 
-		/** Volatile; null until the sample is read, and if it is deleted. */
-		private volatile @Nullable KeyEnding ending;
+		/** Volatile; empty until the samples are read. A deleted sample has none. */
+		private volatile List<KeyEnding> endings = List.of();
 
-		/** Volatile; set after the ending. */
+		/** Volatile; set after the endings. */
 		private volatile boolean isRead;
 
 		/** Volatile; null unless this instance owns the partition. */
@@ -335,17 +410,52 @@ public final class KeyCommands {
 
 		private boolean isRefused;
 
+		/** Whether this instance owns the partition, and all endings are done. */
+		private boolean isDone;
+
+		/** No covered record was unfinished after this time, if it is done. */
+		private long unfinishedNanos;
+
 		private long changedNanos;
 
-		Run(Command stored, KeyCommand command, long nowNanos) {
+		Run(Command stored, KeysCommand command, long nowNanos) {
 			this.stored = stored;
 			this.command = command;
 			this.changedNanos = nowNanos;
 		}
 
+		boolean isForOneKey() {
+			return this.command instanceof KeyCommand;
+		}
+
+		int precedence() {
+			return isForOneKey() ? 0 : (this.command.outcome() == KeyOutcome.DEAD_LETTER) ? 1 : -1;
+		}
+
+		int resultOf(int done, boolean isCommitted) {
+			if (this.command instanceof FailingKeysCommand part) {
+				// The last key counts only once the result is committed.
+				return part.finished() + ((this.isDone && !isCommitted) ? Math.max(0, done - 1) : done);
+			}
+			if (this.endings.isEmpty()) {
+				return this.isRefused ? NOT_FIRST : KEY_UNKNOWN;
+			}
+			return this.isDone ? DONE : BEGUN;
+		}
+
+		/** What the log adds when the owner begins. */
+		String remark() {
+			if (!isForOneKey()) {
+				return ". This concerns " + this.endings.size() + " keys in " + this.command.partition();
+			}
+			if (this.isRefused) {
+				return ". Nothing is done, because an earlier record of the key is unfinished";
+			}
+			return this.endings.isEmpty() ? ". Nothing is done, because the record that names the key is deleted" : "";
+		}
+
 		long progressNanos() {
-			KeyEnding current = this.ending;
-			return (current != null) ? Math.max(this.changedNanos, current.progressNanos()) : this.changedNanos;
+			return this.endings.stream().mapToLong(KeyEnding::progressNanos).reduce(this.changedNanos, Math::max);
 		}
 
 	}

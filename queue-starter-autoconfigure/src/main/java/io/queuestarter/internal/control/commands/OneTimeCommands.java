@@ -16,7 +16,6 @@ import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.copies.Destination;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
-import io.queuestarter.internal.engine.journal.OperatorAction;
 import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.settle.RecordInterventions;
@@ -181,8 +180,7 @@ public final class OneTimeCommands {
 	private boolean skip(Command command, Delivery delivery, RecordInterventions interventions) {
 		boolean isSkipped = interventions.skip(delivery, command.toString());
 		if (isSkipped) {
-			this.queue.journal()
-				.skipped(delivery, new OperatorAction(command.since(), command.by(), command.reason(), null, null));
+			this.queue.journal().skipped(delivery, command.operatorAction());
 		}
 		return isSkipped;
 	}

@@ -6,8 +6,12 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
+
+import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.internal.engine.admission.KeyDirective;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
@@ -27,8 +31,7 @@ public final class KeyEnding {
 	/** The records that end next. */
 	private final Deque<Delivery> next = new ArrayDeque<>();
 
-	/** Volatile; other threads ask whether it is done. */
-	private volatile State state = State.ELSEWHERE;
+	private boolean isDone;
 
 	private long progressNanos;
 
@@ -41,9 +44,9 @@ public final class KeyEnding {
 		return this.directive;
 	}
 
-	/** The state at the last call of {@link #proceed}. */
-	public State state() {
-		return this.state;
+	/** Whether all covered records had ended at the last call of {@link #proceed}. */
+	public boolean isDone() {
+		return this.isDone;
 	}
 
 	/** When it last ended a record. */
@@ -61,18 +64,23 @@ public final class KeyEnding {
 
 	/** Ends the records of some keys, as far as that needs no wait. */
 	public static void proceed(Queue queue, Collection<KeyEnding> endings) {
-		endings.forEach((ending) -> ending.state = State.ELSEWHERE);
 		// The views first, because the records are then at least as new.
-		for (PartitionView view : queue.partitions()) {
-			List<KeyEnding> own = endings.stream()
-				.filter((ending) -> ending.directive.partition().equals(view.partition()))
-				.toList();
-			OpenRecords records = own.isEmpty() ? null : queue.recordsOf(view.partition());
-			if (records != null) {
-				proceed(queue, view, records, own);
-			}
-		}
-		endings.stream().filter((ending) -> ending.state == State.ELSEWHERE).forEach((ending) -> ending.next.clear());
+		Map<TopicPartition, PartitionView> views = new HashMap<>();
+		queue.partitions().forEach((view) -> views.put(view.partition(), view));
+		endings.forEach((ending) -> ending.isDone = false);
+		endings.stream()
+			.collect(Collectors.groupingBy((ending) -> ending.directive.partition(), LinkedHashMap::new,
+					Collectors.toList()))
+			.forEach((partition, own) -> {
+				PartitionView view = views.get(partition);
+				OpenRecords records = queue.recordsOf(partition);
+				if (view != null && records != null) {
+					proceed(queue, view, records, own);
+				}
+				else {
+					own.forEach((ending) -> ending.next.clear());
+				}
+			});
 	}
 
 	/** Asks for the log twice, because records move between the log and the memory. */
@@ -80,10 +88,7 @@ public final class KeyEnding {
 		List<KeyEnding> idle = endings.stream().filter((ending) -> ending.next.isEmpty()).toList();
 		List<KeyEnding> read = idle.stream().filter((ending) -> ending.isRead(view, records)).toList();
 		findRecords(records, idle);
-		endings.forEach((ending) -> ending.state = State.BEGUN);
-		read.stream()
-			.filter((ending) -> ending.next.isEmpty() && ending.isRead(view, records))
-			.forEach((ending) -> ending.state = State.DONE);
+		read.forEach((ending) -> ending.isDone = ending.next.isEmpty() && ending.isRead(view, records));
 		endings.forEach((ending) -> ending.endRecords(queue));
 	}
 
@@ -134,20 +139,6 @@ public final class KeyEnding {
 			this.next.remove();
 			this.progressNanos = queue.time().nanoTime();
 		}
-	}
-
-	/** The state of a directive on this instance. */
-	public enum State {
-
-		/** This instance does not own the partition. */
-		ELSEWHERE,
-
-		/** Covered records may be left. */
-		BEGUN,
-
-		/** All covered records have ended. */
-		DONE
-
 	}
 
 }

@@ -94,7 +94,7 @@ class CommandMetadataTests {
 			case LIMIT -> "/rate";
 			case END_SEARCH -> Command.SEARCH;
 			case RETRY_ALL -> Command.RETRY_DELAYS;
-			case SKIP_KEY, DEAD_LETTER_KEY -> FailingKeysCommand.PLAN;
+			case SKIP_KEY, DEAD_LETTER_KEY -> FailingKeysPlan.TARGET;
 			default -> fuzz.text();
 		};
 		Instant since = Instant.parse("2026-01-01T00:00:00Z").plusMillis(fuzz.number());

@@ -54,8 +54,8 @@ class StarvationGuardTests {
 
 	private static PartitionView view(String topic, @Nullable Instant waitsSince) {
 		return new PartitionView(new TopicPartition(topic, 0), false, 0, false,
-				new PartitionView.Commit(0, 0, false, null), 0, NOW, 1, LogBounds.UNKNOWN, 0, 1, 0, 1, List.of(1), null,
-				waitsSince, null, false, Instant.EPOCH, Backlog.NONE, 0, DeferredView.NONE);
+				new PartitionView.Commit(0, 0, false, null, 0), 0, NOW, 1, LogBounds.UNKNOWN, 0, 1, 0, 1, List.of(1),
+				null, waitsSince, null, false, Instant.EPOCH, Backlog.NONE, 0, DeferredView.NONE);
 	}
 
 }

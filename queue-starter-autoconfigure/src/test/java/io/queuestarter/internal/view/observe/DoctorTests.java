@@ -105,7 +105,7 @@ class DoctorTests {
 		ConsumerRecord<byte[], byte[]> record = new ConsumerRecord<>("orders", 3, 17, timestamp.toEpochMilli(),
 				TimestampType.CREATE_TIME, 0, 0, null, null, new RecordHeaders(), Optional.empty());
 		PartitionView view = new PartitionView(new TopicPartition("orders", 3), false, 0, false,
-				new PartitionView.Commit(12, 0, false, failingSince), 17, unmovedSince, 30,
+				new PartitionView.Commit(12, 0, false, failingSince, 0), 17, unmovedSince, 30,
 				new LogBounds(0, 30, -1, retention, -1), 100, 13, 0, 13, List.of(13),
 				new OpenRecord(record, "default", Duration.ofSeconds(1), "IN_FLIGHT", null, null, 2, "IOException",
 						null, null, List::of, null, false, false),

@@ -87,6 +87,8 @@ public final class Committer implements PollStep {
 
 	private int searches;
 
+	private long savedNanos;
+
 	public Committer(ConsumerHost queue, Consumer<?, ?> consumer, TimeSource time, Intake intake,
 			RecreatedTopicDetector recreatedTopics) {
 		this.queue = queue;
@@ -94,12 +96,18 @@ public final class Committer implements PollStep {
 		this.time = time;
 		this.intake = intake;
 		this.recreatedTopics = recreatedTopics;
+		this.savedNanos = time.nanoTime();
 		this.limit = queue.shared().metadataLimit();
 		this.schedule = new CommitSchedule(queue.settings().commitInterval().toNanos(), time.nanoTime());
 	}
 
 	public CommitSchedule schedule() {
 		return this.schedule;
+	}
+
+	/** The broker has all progress that was made before this time. */
+	public long savedNanos() {
+		return this.savedNanos;
 	}
 
 	/**
@@ -248,6 +256,7 @@ public final class Committer implements PollStep {
 		this.isSearchDue = false;
 		this.schedule.begin(now, changes);
 		if (changes.isEmpty()) {
+			this.savedNanos = check.askedNanos();
 			return;
 		}
 		Throwable unconfirmed = check.request().failure();
@@ -258,16 +267,17 @@ public final class Committer implements PollStep {
 		}
 		Map<TopicPartition, OffsetAndMetadata> sent = CommitSchedule.toSend(changes);
 		try {
-			this.consumer.commitAsync(sent, (offsets, error) -> answered(sent, error));
+			this.consumer.commitAsync(sent, (offsets, error) -> answered(check, sent, error));
 		}
 		catch (RuntimeException ex) {
-			answered(sent, ex);
+			answered(check, sent, ex);
 		}
 	}
 
-	private void answered(Map<TopicPartition, OffsetAndMetadata> sent, @Nullable Exception error) {
+	private void answered(IdCheck check, Map<TopicPartition, OffsetAndMetadata> sent, @Nullable Exception error) {
 		if (error == null) {
 			this.schedule.succeeded();
+			this.savedNanos = check.askedNanos();
 			this.queue.committed(null);
 			return;
 		}

@@ -161,8 +161,10 @@ public record PartitionView(TopicPartition partition, boolean scheduled, int sch
 	 * @param truncated whether the metadata had no room for all settled offsets
 	 * @param failingSince time of the first failed commit since the last success, or
 	 * {@code null} if the last commit succeeded
+	 * @param savedNanos the broker has all progress that was made before this time
 	 */
-	public record Commit(long offset, int metadataLength, boolean truncated, @Nullable Instant failingSince) {
+	public record Commit(long offset, int metadataLength, boolean truncated, @Nullable Instant failingSince,
+			long savedNanos) {
 
 	}
 

@@ -146,7 +146,7 @@ public final class PartitionViews implements PollStep {
 		int tracked = (int) ranges.sum((range) -> range.ledger().tracked());
 		boolean isBehind = tracked > 0 || !ranges.backlogs().isEmpty() || (log.end() > next && delay == 0);
 		Commit commit = new Commit(partition.committedOffset(), partition.metadataLength(),
-				ranges.commit().isTruncated(), this.committer.schedule().failingSince());
+				ranges.commit().isTruncated(), this.committer.schedule().failingSince(), this.committer.savedNanos());
 		OpenRecord head = headOf(ranges.first());
 		boolean isFetchLimited = isPaused(partition);
 		boolean isPaused = ranges.last().queues().isPaused();
