@@ -152,8 +152,7 @@ public final class QueueLanes {
 		LaneSettings lanes = this.settings.lanes();
 		return new LaneSorter(lanes.rules(), this.engines.stream().map(LaneEngine::dispatcher).toList(),
 				this.settings.properties().zone().own() != null,
-				this.headers.isEmpty() ? this.admission::admits : this::checkAndAdmit,
-				(delivery) -> delivery.range().backlogs().dropIfBehindDropped(delivery));
+				this.headers.isEmpty() ? this.admission::admits : this::checkAndAdmit);
 	}
 
 	/**

@@ -6,7 +6,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
@@ -44,8 +43,6 @@ public final class LaneSorter {
 
 	private final Predicate<Delivery> admission;
 
-	private final Consumer<Delivery> admitted;
-
 	/**
 	 * Creates a sorter.
 	 * @param rules determine the lane and zone of a record
@@ -54,22 +51,18 @@ public final class LaneSorter {
 	 * zone
 	 * @param admission whether a record may run now; if not, it parks, moves or skips the
 	 * record
-	 * @param admitted called with each record that may run, before the record is
-	 * submitted
 	 */
 	public LaneSorter(ContextRules rules, List<Dispatcher<Delivery>> dispatchers, boolean hasZones,
-			Predicate<Delivery> admission, Consumer<Delivery> admitted) {
+			Predicate<Delivery> admission) {
 		this.rules = rules;
 		this.dispatchers = List.copyOf(dispatchers);
 		this.hasZones = hasZones;
 		this.admission = admission;
-		this.admitted = admitted;
 	}
 
 	/** Creates a single lane, in which every record may run. */
 	public LaneSorter(Dispatcher<Delivery> dispatcher) {
-		this(ContextRules.NONE, List.of(dispatcher), false, (delivery) -> true, (delivery) -> {
-		});
+		this(ContextRules.NONE, List.of(dispatcher), false, (delivery) -> true);
 	}
 
 	/**
@@ -101,7 +94,7 @@ public final class LaneSorter {
 	boolean admits(Delivery delivery) {
 		boolean mayRun = this.admission.test(delivery);
 		if (mayRun) {
-			this.admitted.accept(delivery);
+			delivery.range().backlogs().dropIfBehindDropped(delivery);
 		}
 		return mayRun;
 	}

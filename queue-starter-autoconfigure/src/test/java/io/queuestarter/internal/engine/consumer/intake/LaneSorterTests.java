@@ -39,8 +39,7 @@ class LaneSorterTests {
 		}, (task, slot) -> true, NOBODY);
 		ContextRules rules = new ContextRules(new HeaderValueMapper("tenancy", Map.of(), null), List.of("prod", "test"),
 				"prod", List.of("prod", "test"), null, null);
-		LaneSorter lanes = new LaneSorter(rules, List.of(prod, test), false, (delivery) -> true, (delivery) -> {
-		});
+		LaneSorter lanes = new LaneSorter(rules, List.of(prod, test), false, (delivery) -> true);
 		PartitionRange range = new PartitionRange(Records.partition(0), TopicRole.source("orders"), Progress.UNKNOWN,
 				10, new AckedSetCodec(), lanes.open(0, TopicRole.source("orders"), false),
 				new ByteBudget(1 << 20, NOBODY), new ByteBudget(1 << 20, NOBODY), NOBODY);
