@@ -9,19 +9,7 @@ import io.queuestarter.internal.engine.settle.Outcomes;
 /**
  * Current state of one lane, for operators. <em>Thread-safe.</em>
  */
-public final class QueueLane {
-
-	private final Consumers consumers;
-
-	private final LaneEngine engine;
-
-	private final int index;
-
-	QueueLane(Consumers consumers, LaneEngine engine, int index) {
-		this.consumers = consumers;
-		this.engine = engine;
-		this.index = index;
-	}
+public record QueueLane(Consumers consumers, LaneEngine engine, int index) {
 
 	public String name() {
 		return this.engine.lane();

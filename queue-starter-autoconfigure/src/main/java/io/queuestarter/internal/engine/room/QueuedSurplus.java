@@ -23,19 +23,7 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRange;
  * can fill a partition before it is known whose calls are slow. So this class applies the
  * rule again. <em>Consumer thread only.</em>
  */
-public final class QueuedSurplus {
-
-	private final List<Lane> lanes;
-
-	private final SurplusRule rule;
-
-	private final CopyWriter copyWriter;
-
-	public QueuedSurplus(List<Lane> lanes, SurplusRule rule, CopyWriter copyWriter) {
-		this.lanes = lanes;
-		this.rule = rule;
-		this.copyWriter = copyWriter;
-	}
+public record QueuedSurplus(List<Lane> lanes, SurplusRule rule, CopyWriter copyWriter) {
 
 	boolean isOfSlowLane(Delivery delivery, long nowNanos) {
 		return this.rule.slowLanes().isSurplus(delivery, nowNanos);

@@ -22,39 +22,14 @@ import io.queuestarter.internal.engine.step.PollStep;
  * Starts and ends the partitions of one consumer when they are assigned, revoked or lost.
  * The owner of a source partition also reads its side and schedule partitions, so these
  * end together with it. <em>Consumer thread only.</em>
+ *
+ * @param snapshot refreshes the snapshots that operators see
  */
-public final class RebalanceHandler implements PollStep {
+public record RebalanceHandler(ConsumerHost queue, Consumer<?, ?> consumer, Intake intake,
+		SidePartitions sidePartitions, PartitionStarter starter, PartitionRevoker revoker, PausedPartitions pauses,
+		Runnable snapshot) implements PollStep {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(RebalanceHandler.class);
-
-	private final ConsumerHost queue;
-
-	private final Consumer<?, ?> consumer;
-
-	private final Intake intake;
-
-	private final SidePartitions sidePartitions;
-
-	private final PartitionStarter starter;
-
-	private final PartitionRevoker revoker;
-
-	private final PausedPartitions pauses;
-
-	/** Refreshes the snapshots that operators see. */
-	private final Runnable snapshot;
-
-	public RebalanceHandler(ConsumerHost queue, Consumer<?, ?> consumer, Intake intake, SidePartitions sidePartitions,
-			PartitionStarter starter, PartitionRevoker revoker, PausedPartitions pauses, Runnable snapshot) {
-		this.queue = queue;
-		this.consumer = consumer;
-		this.intake = intake;
-		this.sidePartitions = sidePartitions;
-		this.starter = starter;
-		this.revoker = revoker;
-		this.pauses = pauses;
-		this.snapshot = snapshot;
-	}
 
 	/**
 	 * Starts and ends side and schedule partitions, if those that this consumer should
