@@ -1,7 +1,9 @@
 package io.queuestarter.internal.base.cluster;
 
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 
 import org.apache.kafka.clients.consumer.Consumer;
@@ -23,6 +25,13 @@ public final class Consumers {
 		.isPresent("org.apache.kafka.clients.consumer.CloseOptions", Consumer.class.getClassLoader());
 
 	private Consumers() {
+	}
+
+	/** A consumer whose calls go to a handler. */
+	@SuppressWarnings("unchecked")
+	public static Consumer<byte[], byte[]> proxy(InvocationHandler handler) {
+		return (Consumer<byte[], byte[]>) Proxy.newProxyInstance(Consumer.class.getClassLoader(),
+				new Class<?>[] { Consumer.class }, handler);
 	}
 
 	/** Passes the call of a proxy on to a consumer, and throws what that throws. */

@@ -10,6 +10,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.TimeSource;
+import io.queuestarter.internal.base.cluster.Consumers;
 import io.queuestarter.internal.engine.consumer.client.CombinedConsumer;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
 import io.queuestarter.internal.engine.consumer.client.DeniedTopics;
@@ -67,7 +68,7 @@ public final class ConsumerWiring {
 	public static QueueConsumer wire(ConsumerHost queue, Consumer<byte[], byte[]> member, Readers readers,
 			TimeSource time, ConsumerSignal signal, Intake intake, PartitionUnblocker unblocker, OffsetReset reset) {
 		CombinedConsumer combined = new CombinedConsumer(member, readers, time);
-		Consumer<byte[], byte[]> consumer = combined.proxy();
+		Consumer<byte[], byte[]> consumer = Consumers.proxy(combined);
 		Positions positions = new Positions(consumer);
 		FetchFlowControl flowControl = intake.flowControl();
 		RecreatedTopicDetector recreatedTopics = new RecreatedTopicDetector(queue.shared().topicIds());

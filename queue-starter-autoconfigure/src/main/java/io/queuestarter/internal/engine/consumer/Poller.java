@@ -9,6 +9,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 
 import io.queuestarter.internal.base.clock.TimeSource;
+import io.queuestarter.internal.base.cluster.Consumers;
 import io.queuestarter.internal.engine.consumer.client.CombinedConsumer;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
 import io.queuestarter.internal.engine.consumer.client.DeniedTopics;
@@ -55,7 +56,7 @@ final class Poller {
 			CrashSearch crashSearch, DeniedTopics deniedTopics, ConsumerSignal signal, TimeSource time) {
 		this.queue = queue;
 		this.combined = combined;
-		this.consumer = combined.proxy();
+		this.consumer = Consumers.proxy(combined);
 		this.flowControl = flowControl;
 		this.commits = commits;
 		this.crashSearch = crashSearch;

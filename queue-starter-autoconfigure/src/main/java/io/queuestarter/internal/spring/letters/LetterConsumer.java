@@ -2,7 +2,6 @@ package io.queuestarter.internal.spring.letters;
 
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Set;
@@ -64,12 +63,6 @@ final class LetterConsumer implements InvocationHandler {
 		this.sourceQueue = sourceQueue;
 		this.firstOffsets = firstOffsets;
 		this.askedNanos = sourceQueue.time().nanoTime();
-	}
-
-	@SuppressWarnings("unchecked")
-	Consumer<byte[], byte[]> proxy() {
-		return (Consumer<byte[], byte[]>) Proxy.newProxyInstance(Consumer.class.getClassLoader(),
-				new Class<?>[] { Consumer.class }, this);
 	}
 
 	@Override

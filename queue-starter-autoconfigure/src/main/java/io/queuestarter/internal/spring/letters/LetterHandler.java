@@ -20,6 +20,7 @@ import org.springframework.util.function.SingletonSupplier;
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueException;
 import io.queuestarter.QueuePartialCommitException;
+import io.queuestarter.internal.base.cluster.Consumers;
 import io.queuestarter.internal.base.context.ContextRules;
 import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.base.log.Text;
@@ -167,10 +168,9 @@ final class LetterHandler implements Handler {
 	@Override
 	public Consumer<byte[], byte[]> wrap(Consumer<byte[], byte[]> consumer) {
 		this.merges = new MergedLetters(this.sourceQueue);
-		return new LetterConsumer(consumer, this.sourceQueue,
+		return Consumers.proxy(new LetterConsumer(consumer, this.sourceQueue,
 				this.methods.get(0).includesOld() ? null : new FirstOffsets(this.sourceQueue, this.created),
-				new FormerLetterTopics(this.sourceQueue, this::isOwn))
-			.proxy();
+				new FormerLetterTopics(this.sourceQueue, this::isOwn)));
 	}
 
 	/**

@@ -14,6 +14,7 @@ import org.springframework.kafka.support.converter.RecordMessageConverter;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueSchedule;
+import io.queuestarter.internal.base.cluster.Consumers;
 import io.queuestarter.internal.engine.delivery.attempt.Diagnosis;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
 import io.queuestarter.internal.engine.handler.AttemptObserver;
@@ -172,7 +173,7 @@ public final class QueueBinding implements AutoCloseable {
 		HandlerEnvironment environment = new HandlerEnvironment(id, identities, this.application.hasMdc(), observer,
 				engine.poolUser(), diagnosis);
 		RecordFiltering filtering = filteringFor(engine, handler);
-		Consumer<?, ?> consumer = new WorkerConsumer(queue).proxy();
+		Consumer<?, ?> consumer = Consumers.proxy(new WorkerConsumer(queue));
 		if (inbox != null) {
 			engine.askBeforeExpiry(
 					new InboxLookup(inbox.inbox(), inbox.ids(), tenantContext(engine, handler, decoder, consumer)));

@@ -2,7 +2,6 @@ package io.queuestarter.internal.spring.listener;
 
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -28,11 +27,6 @@ record WorkerConsumer(Queue queue, KnownPartitions partitions) implements Invoca
 
 	WorkerConsumer(Queue queue) {
 		this(queue, new KnownPartitions((topic) -> partitionsOf(queue, topic), queue.time()::nanoTime));
-	}
-
-	Consumer<?, ?> proxy() {
-		return (Consumer<?, ?>) Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] { Consumer.class },
-				this);
 	}
 
 	@Override

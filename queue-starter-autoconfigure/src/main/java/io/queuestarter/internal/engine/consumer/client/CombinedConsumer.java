@@ -2,7 +2,6 @@ package io.queuestarter.internal.engine.consumer.client;
 
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -75,12 +74,6 @@ public final class CombinedConsumer implements InvocationHandler {
 		this.polledNanos = time.nanoTime();
 		this.member = member;
 		this.readers = readers;
-	}
-
-	@SuppressWarnings("unchecked")
-	public Consumer<byte[], byte[]> proxy() {
-		return (Consumer<byte[], byte[]>) Proxy.newProxyInstance(getClass().getClassLoader(),
-				new Class<?>[] { Consumer.class }, this);
 	}
 
 	/** Sets the partitions of the reader. New ones need a seek before the next poll. */

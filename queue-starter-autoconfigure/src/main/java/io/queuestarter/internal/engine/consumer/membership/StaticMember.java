@@ -67,12 +67,6 @@ final class StaticMember implements InvocationHandler {
 		this.consumer = consumers.get();
 	}
 
-	@SuppressWarnings("unchecked")
-	Consumer<byte[], byte[]> proxy() {
-		return (Consumer<byte[], byte[]>) Proxy.newProxyInstance(getClass().getClassLoader(),
-				new Class<?>[] { Consumer.class }, this);
-	}
-
 	@Override
 	public @Nullable Object invoke(Object proxy, Method method, @Nullable Object @Nullable [] args) throws Throwable {
 		switch (method.getName()) {

@@ -13,6 +13,7 @@ import org.slf4j.LoggerFactory;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.clock.TimeSource;
+import io.queuestarter.internal.base.cluster.Consumers;
 
 /**
  * Creates the consumers of a queue that have a {@code group.instance.id}, and reports
@@ -58,7 +59,7 @@ public final class StaticMembers {
 	 * @param consumers creates its Kafka consumer, and a new consumer after each refusal
 	 */
 	public Consumer<byte[], byte[]> member(String instanceId, Supplier<Consumer<byte[], byte[]>> consumers) {
-		return new StaticMember(this, instanceId, consumers, this.time).proxy();
+		return Consumers.proxy(new StaticMember(this, instanceId, consumers, this.time));
 	}
 
 	/** Another instance replaced a member: stops the queue, once. */

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.mockito.BDDMockito;
 import org.mockito.Mockito;
 
+import io.queuestarter.internal.base.cluster.Consumers;
 import io.queuestarter.test.ManualClock;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -63,10 +64,10 @@ class CombinedConsumerTests {
 	void resumedReaderIsPolledAtOnce() {
 		this.reader.updateEndOffsets(Map.of(SIDE, 1L));
 		this.reader.addRecord(new ConsumerRecord<>(SIDE.topic(), 0, 0, null, null));
-		this.joined.proxy().pause(Set.of(SIDE));
+		Consumers.proxy(this.joined).pause(Set.of(SIDE));
 		assertThat(pollEachMillisecond(1)).containsOnly(SOURCE);
 
-		this.joined.proxy().resume(Set.of(SIDE));
+		Consumers.proxy(this.joined).resume(Set.of(SIDE));
 
 		assertThat(pollEachMillisecond(1)).containsOnly(SOURCE, SIDE);
 	}
@@ -84,7 +85,8 @@ class CombinedConsumerTests {
 		for (int count = 0; count < millis; count++) {
 			this.clock.advance(Duration.ofMillis(1));
 			this.member.addRecord(new ConsumerRecord<>(SOURCE.topic(), 0, this.member.position(SOURCE), null, null));
-			polled.addAll(this.joined.proxy().poll(Duration.ofNanos(this.joined.longestPollNanos())).partitions());
+			polled.addAll(
+					Consumers.proxy(this.joined).poll(Duration.ofNanos(this.joined.longestPollNanos())).partitions());
 		}
 		return polled;
 	}
