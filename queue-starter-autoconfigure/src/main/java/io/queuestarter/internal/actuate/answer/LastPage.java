@@ -1,21 +1,16 @@
 package io.queuestarter.internal.actuate.answer;
 
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
-import java.util.zip.DeflaterOutputStream;
-import java.util.zip.InflaterInputStream;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.Assert;
 import org.springframework.util.StringUtils;
 
+import io.queuestarter.internal.base.names.Deflated;
 import io.queuestarter.internal.control.browse.search.InvalidParameterException;
 
 /**
@@ -40,8 +35,7 @@ public record LastPage(long scanned, List<String> gaps) {
 			return null;
 		}
 		String text = cursor.substring(cursor.indexOf(SEPARATOR) + SEPARATOR.length());
-		try (DataInputStream in = new DataInputStream(
-				new InflaterInputStream(new ByteArrayInputStream(Base64.getUrlDecoder().decode(text))))) {
+		try (DataInputStream in = Deflated.read(text)) {
 			long scanned = in.readLong();
 			List<String> gaps = new ArrayList<>();
 			for (int left = Math.min(in.readInt(), MAX_GAPS); left > 0; left--) {
@@ -59,19 +53,15 @@ public record LastPage(long scanned, List<String> gaps) {
 	/** The text that ends a cursor. */
 	String text() {
 		List<String> kept = this.gaps.subList(Math.max(0, this.gaps.size() - MAX_GAPS), this.gaps.size());
-		ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-		try (DataOutputStream out = new DataOutputStream(new DeflaterOutputStream(bytes))) {
+		String text = Deflated.write((out) -> {
 			out.writeLong(this.scanned);
 			out.writeInt(kept.size());
 			for (String gap : kept) {
 				out.writeUTF(StringUtils.truncate(gap, MAX_GAP_LENGTH));
 			}
-		}
-		catch (IOException ex) {
-			throw new UncheckedIOException(ex);
-		}
+		});
 		// Whole groups of four characters keep the cursor valid Base64.
-		return SEPARATOR + Base64.getUrlEncoder().encodeToString(bytes.toByteArray()).replace('=', 'A');
+		return SEPARATOR + text + "A".repeat(Math.floorMod(-text.length(), 4));
 	}
 
 }

@@ -1,26 +1,22 @@
 package io.queuestarter.internal.actuate.command;
 
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Base64;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.zip.DeflaterOutputStream;
-import java.util.zip.InflaterInputStream;
 
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.base.names.Deflated;
 import io.queuestarter.internal.control.jobs.model.PlanEnds;
 
 /**
@@ -43,8 +39,7 @@ record PlanId(String queue, Instant expires, Map<String, String> parameters, Pla
 	private static final int MAX_LENGTH = 16 * 1024 * 1024;
 
 	String text() {
-		ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-		try (DataOutputStream out = new DataOutputStream(new DeflaterOutputStream(bytes))) {
+		return Deflated.write((out) -> {
 			write(out, this.queue);
 			out.writeLong(this.expires.toEpochMilli());
 			out.writeInt(this.parameters.size());
@@ -64,11 +59,7 @@ record PlanId(String queue, Instant expires, Map<String, String> parameters, Pla
 				out.writeInt(end.getKey().partition());
 				out.writeLong(end.getValue());
 			}
-		}
-		catch (IOException ex) {
-			throw new UncheckedIOException(ex);
-		}
-		return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.toByteArray());
+		});
 	}
 
 	private static void write(DataOutputStream out, String text) throws IOException {
@@ -79,8 +70,7 @@ record PlanId(String queue, Instant expires, Map<String, String> parameters, Pla
 
 	/** Returns null if the text is not a complete plan. */
 	static @Nullable PlanId parse(String text) {
-		try (InputStream packed = new InflaterInputStream(
-				new ByteArrayInputStream(Base64.getUrlDecoder().decode(text)))) {
+		try (InputStream packed = Deflated.read(text)) {
 			byte[] bytes = packed.readNBytes(MAX_LENGTH);
 			DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
 			String queue = read(in);

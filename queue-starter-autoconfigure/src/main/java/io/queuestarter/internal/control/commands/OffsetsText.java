@@ -1,25 +1,18 @@
 package io.queuestarter.internal.control.commands;
 
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStreamWriter;
-import java.io.UncheckedIOException;
-import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
-import java.util.zip.DeflaterOutputStream;
-import java.util.zip.InflaterInputStream;
 
 import org.springframework.util.StringUtils;
 
+import io.queuestarter.internal.base.names.Deflated;
+
 /**
  * A short text for many ascending offsets: the difference of each from the one before, in
- * decimal and followed by a comma, then deflated and in URL-safe Base64. No offsets give
- * an empty text.
+ * decimal and followed by a comma, then {@link Deflated}. No offsets give an empty text.
  */
 final class OffsetsText {
 
@@ -30,18 +23,13 @@ final class OffsetsText {
 	}
 
 	static String write(List<Long> offsets) {
-		ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-		try (Writer out = new OutputStreamWriter(new DeflaterOutputStream(bytes), StandardCharsets.US_ASCII)) {
+		return offsets.isEmpty() ? "" : Deflated.write((out) -> {
 			long before = 0;
 			for (long offset : offsets) {
-				out.write((offset - before) + ",");
+				out.writeBytes((offset - before) + ",");
 				before = offset;
 			}
-		}
-		catch (IOException ex) {
-			throw new UncheckedIOException(ex);
-		}
-		return offsets.isEmpty() ? "" : Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.toByteArray());
+		});
 	}
 
 	/** Throws an {@link IllegalArgumentException} if the text is damaged. */
@@ -49,7 +37,7 @@ final class OffsetsText {
 		if (text.isEmpty()) {
 			return List.of();
 		}
-		try (InputStream in = new InflaterInputStream(new ByteArrayInputStream(Base64.getUrlDecoder().decode(text)))) {
+		try (InputStream in = Deflated.read(text)) {
 			List<Long> offsets = new ArrayList<>();
 			long offset = 0;
 			for (String step : StringUtils

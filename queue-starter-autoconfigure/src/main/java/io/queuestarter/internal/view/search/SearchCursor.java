@@ -1,11 +1,7 @@
 package io.queuestarter.internal.view.search;
 
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.Base64;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -13,13 +9,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.zip.DeflaterOutputStream;
-import java.util.zip.InflaterInputStream;
 
 import org.apache.kafka.common.TopicPartition;
 import org.springframework.util.Assert;
 
 import io.queuestarter.internal.base.cluster.TopicState;
+import io.queuestarter.internal.base.names.Deflated;
 import io.queuestarter.internal.control.browse.search.InvalidParameterException;
 
 /**
@@ -77,8 +72,7 @@ final class SearchCursor {
 	 * query
 	 */
 	static SearchCursor of(String text, Query query) {
-		try (DataInputStream in = new DataInputStream(
-				new InflaterInputStream(new ByteArrayInputStream(Base64.getUrlDecoder().decode(text))))) {
+		try (DataInputStream in = Deflated.read(text)) {
 			SearchCursor cursor = new SearchCursor(query, in.readInt());
 			Assert.isTrue(in.readInt() == cursor.query && cursor.window > 0, "Another query");
 			cursor.scanned = in.readLong();
@@ -116,8 +110,7 @@ final class SearchCursor {
 	}
 
 	String text() {
-		ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-		try (DataOutputStream out = new DataOutputStream(new DeflaterOutputStream(bytes))) {
+		return Deflated.write((out) -> {
 			out.writeInt(this.window);
 			out.writeInt(this.query);
 			out.writeLong(this.scanned);
@@ -135,11 +128,7 @@ final class SearchCursor {
 			for (int position : this.dangerous) {
 				out.writeInt(position);
 			}
-		}
-		catch (IOException ex) {
-			throw new UncheckedIOException(ex);
-		}
-		return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.toByteArray());
+		});
 	}
 
 }

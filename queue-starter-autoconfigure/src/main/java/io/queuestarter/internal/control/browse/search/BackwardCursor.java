@@ -1,22 +1,18 @@
 package io.queuestarter.internal.control.browse.search;
 
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.zip.DeflaterOutputStream;
-import java.util.zip.InflaterInputStream;
 
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.Assert;
+
+import io.queuestarter.internal.base.names.Deflated;
 
 /**
  * The paging cursor of a search that returns the newest dead letters first. For each
@@ -44,8 +40,7 @@ public final class BackwardCursor {
 	static String write(Map<TopicPartition, Long> ends) {
 		Map<String, Integer> sizes = new TreeMap<>();
 		ends.keySet().forEach((partition) -> sizes.merge(partition.topic(), partition.partition() + 1, Math::max));
-		ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-		try (DataOutputStream out = new DataOutputStream(new DeflaterOutputStream(bytes))) {
+		return NEWEST + Deflated.write((out) -> {
 			out.writeInt(sizes.size());
 			for (Map.Entry<String, Integer> topic : sizes.entrySet()) {
 				out.writeUTF(topic.getKey());
@@ -54,11 +49,7 @@ public final class BackwardCursor {
 					out.writeLong(ends.getOrDefault(new TopicPartition(topic.getKey(), partition), 0L));
 				}
 			}
-		}
-		catch (IOException ex) {
-			throw new UncheckedIOException(ex);
-		}
-		return NEWEST + Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.toByteArray());
+		});
 	}
 
 	/**
@@ -67,8 +58,7 @@ public final class BackwardCursor {
 	 */
 	static Map<TopicPartition, Long> read(String text, Set<String> topics) {
 		Map<TopicPartition, Long> ends = new HashMap<>();
-		try (DataInputStream in = new DataInputStream(new InflaterInputStream(
-				new ByteArrayInputStream(Base64.getUrlDecoder().decode(text.substring(NEWEST.length())))))) {
+		try (DataInputStream in = Deflated.read(text.substring(NEWEST.length()))) {
 			for (int left = Math.min(in.readInt(), topics.size()); left > 0; left--) {
 				String topic = in.readUTF();
 				int size = in.readInt();
