@@ -120,7 +120,7 @@ record FailingKeyActions(QueueAudit audit, Reports reports) {
 		long planMillis = id.expires().minus(PlanId.VALIDITY).toEpochMilli();
 		String reason = request.requiredReason();
 		Map<TopicPartition, OffsetAndMetadata> commits = queue.cluster().groups().commits(queue.group());
-		List<Command> parts = Stream.of(id.parameters().getOrDefault("parts", "").split(" "))
+		List<Command> parts = Stream.of(id.parameters().getOrDefault("parts", "").split(" ", -1))
 			.flatMap((text) -> Stream.ofNullable(FailingKeysCommand.parse(outcome, text)))
 			.filter((part) -> queue.topics().consumes(part.partition().topic()))
 			.map((part) -> part.withoutRecovered(commits.get(part.partition())).command(now, request.by(), reason))
