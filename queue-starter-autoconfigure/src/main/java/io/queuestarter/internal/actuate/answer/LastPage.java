@@ -3,7 +3,6 @@ package io.queuestarter.internal.actuate.answer;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 
 import org.jspecify.annotations.Nullable;

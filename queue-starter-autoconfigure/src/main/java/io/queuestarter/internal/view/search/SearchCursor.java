@@ -2,7 +2,6 @@ package io.queuestarter.internal.view.search;
 
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.util.Base64;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;

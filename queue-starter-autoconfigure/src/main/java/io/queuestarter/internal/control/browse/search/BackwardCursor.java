@@ -2,7 +2,6 @@ package io.queuestarter.internal.control.browse.search;
 
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.util.Base64;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
