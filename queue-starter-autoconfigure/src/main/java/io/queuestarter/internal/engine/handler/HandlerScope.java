@@ -3,7 +3,6 @@ package io.queuestarter.internal.engine.handler;
 import java.util.List;
 
 import org.jspecify.annotations.Nullable;
-import org.slf4j.MDC;
 
 import io.queuestarter.internal.base.context.CurrentContext;
 import io.queuestarter.internal.base.log.LogContext;

@@ -2,7 +2,6 @@ package io.queuestarter.internal.engine.consumer.membership;
 
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.function.Supplier;
