@@ -128,7 +128,7 @@ public final class DeferredBacklog implements BacklogStrategy.Backlog {
 	 * Whether its records in memory take less than so many bytes. One record always fits.
 	 */
 	public boolean isBelow(long maxBytes) {
-		return (this.bytes == 0 || this.bytes < maxBytes) && !this.range.memory().isReserveSpent();
+		return (this.bytes == 0 || this.bytes < maxBytes) && !this.range.memory().queueBytes().isReserveSpent();
 	}
 
 	@Override

@@ -65,11 +65,6 @@ public final class RangeMemory {
 				&& sizeOf(record) > SMALL_BYTES;
 	}
 
-	/** Whether the queue has exceeded its limit by all of its reserve. */
-	public boolean isReserveSpent() {
-		return this.queueBudget.isReserveSpent();
-	}
-
 	/** The budget that this range shares with the others. */
 	public ByteBudget queueBytes() {
 		return this.queueBudget;
