@@ -26,7 +26,7 @@ final class OffsetsText {
 		return offsets.isEmpty() ? "" : Deflated.write((out) -> {
 			long before = 0;
 			for (long offset : offsets) {
-				out.writeBytes((offset - before) + ",");
+				out.write(((offset - before) + ",").getBytes(StandardCharsets.US_ASCII));
 				before = offset;
 			}
 		});
