@@ -4,10 +4,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Function;
 
 import org.apache.kafka.common.TopicPartition;
 import org.springframework.boot.actuate.endpoint.Access;
@@ -23,6 +21,7 @@ import org.springframework.lang.Nullable;
 import io.queuestarter.internal.actuate.answer.LetterDetail;
 import io.queuestarter.internal.actuate.answer.LetterRenderer;
 import io.queuestarter.internal.actuate.answer.Problem;
+import io.queuestarter.internal.actuate.answer.ProblemException;
 import io.queuestarter.internal.actuate.answer.SearchProgress;
 import io.queuestarter.internal.actuate.command.DeadLetterActions;
 import io.queuestarter.internal.actuate.content.ContentView;
@@ -132,26 +131,22 @@ public class QueueDlqEndpoint {
 			@Nullable String partition, @Nullable String offsets, @Nullable String from, @Nullable String to,
 			@Nullable String lane, @Nullable String resolved, @Nullable String limit, @Nullable String cursor,
 			SecurityContext securityContext) {
-		return withLetters(id, (queue) -> {
-			Map<String, String> conditions = parameterMap("exception", exception, "reason", reason, "header", header,
-					"key", key, "contains", contains, "topic", checkedTopic(queue, topic), "partition", partition,
-					"offsets", offsets, "from", from, "to", to, "lane", lane);
-			Problem refusal = this.access.refusal(securityContext, conditions);
-			if (refusal != null) {
-				return refusal.response();
-			}
-			ContentView contents = this.access.contents(queue, securityContext, MAX_LENGTH_IN_LIST);
-			ContentSearch content = contents.newSearch();
-			LetterFilter filter = LetterFilter.parse(conditions, rulesOf(queue), content);
-			LetterSearch search = new LetterSearch(filter, includesResolved(resolved), pageSize(limit),
-					SearchProgress.withoutMark(trimToNull(cursor)));
-			LetterPage<LetterDetail> page = this.browser.search(LetterSource.of(queue), search,
-					new LetterRenderer(contents, rulesOf(queue)));
-			SearchProgress progress = SearchProgress.of(trimToNull(cursor), page.nextCursor(), content);
-			return new WebEndpointResponse<>(
-					new Found(filter.parsedValues(), page.records(), page.scanned(), page.records().size(),
-							progress.isComplete(), progress.nextCursor(), page.stoppedBy().tag(), progress.gaps()));
-		});
+		Queue queue = queueWithLetters(id);
+		Map<String, String> conditions = parameterMap("exception", exception, "reason", reason, "header", header, "key",
+				key, "contains", contains, "topic", checkedTopic(queue, topic), "partition", partition, "offsets",
+				offsets, "from", from, "to", to, "lane", lane);
+		this.access.requireAllowed(securityContext, conditions);
+		ContentView contents = this.access.contents(queue, securityContext, MAX_LENGTH_IN_LIST);
+		ContentSearch content = contents.newSearch();
+		LetterFilter filter = LetterFilter.parse(conditions, rulesOf(queue), content);
+		LetterSearch search = new LetterSearch(filter, includesResolved(resolved), pageSize(limit),
+				SearchProgress.withoutMark(trimToNull(cursor)));
+		LetterPage<LetterDetail> page = this.browser.search(LetterSource.of(queue), search,
+				new LetterRenderer(contents, rulesOf(queue)));
+		SearchProgress progress = SearchProgress.of(trimToNull(cursor), page.nextCursor(), content);
+		return new WebEndpointResponse<>(
+				new Found(filter.parsedValues(), page.records(), page.scanned(), page.records().size(),
+						progress.isComplete(), progress.nextCursor(), page.stoppedBy().tag(), progress.gaps()));
 	}
 
 	/**
@@ -166,28 +161,24 @@ public class QueueDlqEndpoint {
 	@ReadOperation
 	public WebEndpointResponse<?> find(@Selector String id, @Selector String partition, @Selector String offset,
 			@Nullable String topic, SecurityContext securityContext) {
-		return withLetters(id, (queue) -> {
-			String chosen = checkedTopic(queue, topic);
-			Set<String> topics = new TreeSet<>(queue.topics().deadLetters());
-			if (chosen == null && topics.size() != 1) {
-				return new Problem("queue/ambiguous-topic", "Topic is ambiguous", 400,
-						"Queue '" + id + "' has " + topics.size() + " dead-letter topics.",
-						"Choose one with parameter 'topic'.", List.copyOf(topics))
-					.response();
-			}
-			TopicPartition topicPartition = new TopicPartition((chosen != null) ? chosen : topics.iterator().next(),
-					(int) number("partition", partition, 9));
-			Optional<LetterDetail> letter = this.browser
-				.find(LetterSource.of(queue), topicPartition, number("offset", offset, 18), Map::entry)
-				.map((found) -> withOutcome(queue, found.getKey(), found.getValue(), securityContext));
-			return letter.<WebEndpointResponse<?>>map(WebEndpointResponse::new)
-				.orElseGet(() -> Problem
-					.of("queue/no-record", "No such dead letter", 404,
-							"There is no dead letter at " + topicPartition + "@" + offset
-									+ ". It may have expired, or belong to another queue.",
-							null)
-					.response());
-		});
+		Queue queue = queueWithLetters(id);
+		String chosen = checkedTopic(queue, topic);
+		Set<String> topics = new TreeSet<>(queue.topics().deadLetters());
+		if (chosen == null && topics.size() != 1) {
+			throw new ProblemException(new Problem("queue/ambiguous-topic", "Topic is ambiguous", 400,
+					"Queue '" + id + "' has " + topics.size() + " dead-letter topics.",
+					"Choose one with parameter 'topic'.", List.copyOf(topics)));
+		}
+		TopicPartition topicPartition = new TopicPartition((chosen != null) ? chosen : topics.iterator().next(),
+				(int) number("partition", partition, 9));
+		LetterDetail letter = this.browser
+			.find(LetterSource.of(queue), topicPartition, number("offset", offset, 18), Map::entry)
+			.map((found) -> withOutcome(queue, found.getKey(), found.getValue(), securityContext))
+			.orElseThrow(() -> new ProblemException("queue/no-record", "No such dead letter", 404,
+					"There is no dead letter at " + topicPartition + "@" + offset
+							+ ". It may have expired, or belong to another queue.",
+					null));
+		return new WebEndpointResponse<>(letter);
 	}
 
 	/**
@@ -247,7 +238,7 @@ public class QueueDlqEndpoint {
 				"beforeWaiting", beforeWaiting, "includeSuperseded", includeSuperseded, "exception", exception,
 				"deadLetterReason", deadLetterReason, "header", header, "key", key, "contains", contains, "topic",
 				topic, "partition", partition, "offsets", offsets, "from", from, "to", to, "lane", lane);
-		return withLetters(id, (queue) -> this.actions.act(queue, parameters, securityContext));
+		return this.actions.act(queueWithLetters(id), parameters, securityContext);
 	}
 
 	/** Map of alternating names and values, without null values. */
@@ -262,24 +253,16 @@ public class QueueDlqEndpoint {
 		return named;
 	}
 
-	/**
-	 * Answers for a queue, or with a problem if it does not exist or writes no dead
-	 * letters.
-	 */
-	private WebEndpointResponse<?> withLetters(String id, Function<Queue, WebEndpointResponse<?>> answer) {
-		Optional<Queue> queue = this.queues.find(id);
-		if (queue.isEmpty()) {
-			return Problem.unknownQueue(id, this.queues).response();
-		}
-		if (!queue.get().topics().writesDeadLetters()) {
-			return Problem.of("queue/no-dead-letters", "No dead letters", 404,
-					"Queue '" + id + "' writes no dead letters: " + (queue.get().settings().readsLetters()
+	private Queue queueWithLetters(String id) {
+		Queue queue = Problem.requireQueue(id, this.queues);
+		if (!queue.topics().writesDeadLetters()) {
+			throw new ProblemException("queue/no-dead-letters", "No dead letters", 404,
+					"Queue '" + id + "' writes no dead letters: " + (queue.settings().readsLetters()
 							? "it runs a dead-letter listener. Repair that method, or skip single letters with the endpoint queues."
 							: "dlq.enabled is false."),
-					null)
-				.response();
+					null);
 		}
-		return answer.apply(queue.get());
+		return queue;
 	}
 
 	private LetterDetail withOutcome(Queue queue, DeadLetter letter, boolean isResolved, SecurityContext user) {

@@ -18,6 +18,7 @@ import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.lang.Nullable;
 
 import io.queuestarter.internal.actuate.answer.Problem;
+import io.queuestarter.internal.actuate.answer.ProblemException;
 import io.queuestarter.internal.actuate.command.DeadLetterActions;
 import io.queuestarter.internal.actuate.command.GroupCommands;
 import io.queuestarter.internal.actuate.guard.NotOnCloudFoundry;
@@ -82,12 +83,14 @@ public class QueueJobsEndpoint {
 	 */
 	@ReadOperation
 	public WebEndpointResponse<?> find(@Selector String id) {
-		Optional<JobView> job = job(id);
-		return job.isPresent() ? new WebEndpointResponse<>(job.get()) : unknown(id);
+		return new WebEndpointResponse<>(job(id));
 	}
 
-	private Optional<JobView> job(String id) {
-		return this.jobs.find(id).or(() -> this.reports.jobs().find(id)).or(() -> findAfterReportDelay(id));
+	private JobView job(String id) {
+		return this.jobs.find(id)
+			.or(() -> this.reports.jobs().find(id))
+			.or(() -> findAfterReportDelay(id))
+			.orElseThrow(() -> unknown(id));
 	}
 
 	private Optional<JobView> findAfterReportDelay(String id) {
@@ -134,15 +137,9 @@ public class QueueJobsEndpoint {
 	 */
 	private WebEndpointResponse<?> command(String id, Action action, @Nullable SecurityContext user, int status,
 			Function<JobView, Problem> refusal) {
-		JobView before = job(id).orElse(null);
-		if (before == null) {
-			return unknown(id);
-		}
-		Queue queue = this.queues.find(before.queue()).orElse(null);
-		if (queue == null) {
-			// The removal of a queue cancels its job.
-			return refusal.apply(before).response();
-		}
+		JobView before = job(id);
+		// The removal of a queue cancels its job.
+		Queue queue = this.queues.find(before.queue()).orElseThrow(() -> new ProblemException(refusal.apply(before)));
 		Instant now = queue.time().brokerNow();
 		Command command = new Command(action, JobCommands.target(id), now, now.plus(GroupCommands.SHORT_VALIDITY),
 				DeadLetterActions.nameOf(user), "");
@@ -152,25 +149,22 @@ public class QueueJobsEndpoint {
 		List<Integer> results = (local != null) ? List.of(local) : !GroupJobs.mayRun(before) ? List.of(0)
 				: new GroupCommands(this.reports).askOne(queue, command).results(command);
 		if (results.isEmpty()) {
-			return Problem
-				.of("queue/job-silent", "No answer", 503,
-						"Instance " + before.instance() + " runs job '" + id + "', but has not confirmed the command.",
-						"It may still follow within " + GroupCommands.SHORT_VALIDITY.toSeconds()
-								+ " seconds. Look at the job, then try again.")
-				.response();
+			throw new ProblemException("queue/job-silent", "No answer", 503,
+					"Instance " + before.instance() + " runs job '" + id + "', but has not confirmed the command.",
+					"It may still follow within " + GroupCommands.SHORT_VALIDITY.toSeconds()
+							+ " seconds. Look at the job, then try again.");
 		}
 		JobView after = this.jobs.find(id).or(() -> findAfterReportDelay(id)).orElse(before);
 		return results.contains(1) ? new WebEndpointResponse<>(after, status) : refusal.apply(after).response();
 	}
 
-	private WebEndpointResponse<?> unknown(String id) {
+	private ProblemException unknown(String id) {
 		GroupJobs all = this.reports.jobs();
-		return new Problem("queue/unknown-job", "No such job", 404,
+		return new ProblemException(new Problem("queue/unknown-job", "No such job", 404,
 				"Instance " + this.jobs.instance() + " knows no job '" + Text.shortened(id) + "'.",
 				(all.problem() != null) ? "Ask the instance that runs the job. " + all.problem()
 						: "The last 100 jobs that ended are kept for a week.",
-				all.jobs().stream().map(JobView::id).toList())
-			.response();
+				all.jobs().stream().map(JobView::id).toList()));
 	}
 
 	/**

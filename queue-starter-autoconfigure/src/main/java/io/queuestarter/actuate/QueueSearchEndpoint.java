@@ -90,10 +90,7 @@ public class QueueSearchEndpoint {
 	public WebEndpointResponse<?> search(@Selector String id, @Nullable String key, @Nullable String contains,
 			@Nullable String header, @Nullable String record, @Nullable String scheduled, @Nullable String cursor,
 			@Nullable SecurityContext securityContext) {
-		Queue queue = this.queues.find(id).orElse(null);
-		if (queue == null) {
-			return Problem.unknownQueue(id, this.queues).response();
-		}
+		Queue queue = Problem.requireQueue(id, this.queues);
 		Map<String, String> content = QueueDlqEndpoint.parameterMap("key", key, "contains", contains, "header", header);
 		ActionParameters given = new ActionParameters(QueueDlqEndpoint.parameterMap("key", key, "contains", contains,
 				"header", header, "record", record, "scheduled", scheduled, "cursor", cursor));
@@ -108,11 +105,8 @@ public class QueueSearchEndpoint {
 		// If ids are derived from a key or header, anybody can compute them. A search by
 		// id would then reveal content, so it needs the same permission as 'contains'.
 		boolean isIdSecret = queue.settings().inbox() != null && !IdentityRule.RECORD.equals(queue.settings().inbox());
-		Problem refusal = this.access.refusal(securityContext,
+		this.access.requireAllowed(securityContext,
 				(isIdSecret && query.hasIdentity()) ? Map.of("contains", "id") : content);
-		if (refusal != null) {
-			return refusal.response();
-		}
 		return step(queue, query, cursor, contents, search);
 	}
 
@@ -130,10 +124,7 @@ public class QueueSearchEndpoint {
 		if (!list.equals("retries")) {
 			throw new InvalidParameterException("list", list, List.of("retries"));
 		}
-		Queue queue = this.queues.find(id).orElse(null);
-		if (queue == null) {
-			return Problem.unknownQueue(id, this.queues).response();
-		}
+		Queue queue = Problem.requireQueue(id, this.queues);
 		ContentView contents = this.access.contents(queue, securityContext, MAX_CONTENT_LENGTH);
 		return step(queue, new Query(LetterFilter.NONE, null, false, true), cursor, contents, contents.newSearch());
 	}

@@ -2,7 +2,6 @@ package io.queuestarter.actuate;
 
 import java.lang.management.ManagementFactory;
 import java.util.List;
-import java.util.function.Function;
 import java.util.stream.IntStream;
 
 import org.springframework.boot.actuate.endpoint.Access;
@@ -181,10 +180,8 @@ public class QueuesEndpoint {
 		if (!view.equals("preview")) {
 			throw new InvalidParameterException("view", view, List.of("preview"));
 		}
-		Queue queue = this.queues.find(id).orElse(null);
-		return (queue != null)
-				? new WebEndpointResponse<>(new Preview(QueueCommands.previewValue(queue, setting, value)))
-				: Problem.unknownQueue(id, this.queues).response();
+		Queue queue = Problem.requireQueue(id, this.queues);
+		return new WebEndpointResponse<>(new Preview(QueueCommands.previewValue(queue, setting, value)));
 	}
 
 	/**
@@ -208,22 +205,23 @@ public class QueuesEndpoint {
 			@Nullable String duration, @Nullable String reason, @Nullable SecurityContext securityContext,
 			@Nullable String planId) {
 
-		Queue queue = this.queues.find(id).orElse(null);
-		if (queue == null) {
-			return Problem.unknownQueue(id, this.queues).response();
-		}
+		Queue queue = Problem.requireQueue(id, this.queues);
 		QueueCommands.Request request = new QueueCommands.Request(target, duration, reason,
 				DeadLetterActions.nameOf(securityContext));
-		Function<CommandResult, Object> answer = (result) -> detail(queue, null, result);
+
 		if (action != null && KeyActions.NAMES.contains(action)) {
-			return this.keyActions.execute(queue, action, planId, request,
-					this.access.contents(queue, securityContext, MAX_CONTENT_LENGTH), answer);
+			return withDetail(queue, this.keyActions.execute(queue, action, planId, request,
+					this.access.contents(queue, securityContext, MAX_CONTENT_LENGTH)));
 		}
 		if (StringUtils.hasText(planId)) {
 			throw new InvalidParameterException("planId", planId,
 					List.of("omit it unless the action skips or dead-letters keys"));
 		}
-		return this.commands.execute(queue, action, request, answer);
+		return withDetail(queue, this.commands.execute(queue, action, request));
+	}
+
+	private WebEndpointResponse<QueueDetail> withDetail(Queue queue, WebEndpointResponse<CommandResult> result) {
+		return new WebEndpointResponse<>(detail(queue, null, result.getBody()), result.getStatus());
 	}
 
 	/**
@@ -242,14 +240,8 @@ public class QueuesEndpoint {
 	public WebEndpointResponse<?> limit(@Selector String id, @Selector String setting, @Nullable String value,
 			@Nullable String target, @Nullable String duration, @Nullable String reason,
 			@Nullable SecurityContext securityContext) {
-		Queue queue = this.queues.find(id).orElse(null);
-		if (queue == null) {
-			return Problem.unknownQueue(id, this.queues).response();
-		}
-		Problem conflict = QueueCommands.freshFirstConflict(queue, setting);
-		if (conflict != null) {
-			return conflict.response();
-		}
+		Queue queue = Problem.requireQueue(id, this.queues);
+		QueueCommands.checkFreshFirst(queue, setting);
 		CommandResult result = this.commands.changeLimit(queue, setting, value,
 				new QueueCommands.Request(target, duration, reason, DeadLetterActions.nameOf(securityContext)));
 		return new WebEndpointResponse<>(detail(queue, null, result));

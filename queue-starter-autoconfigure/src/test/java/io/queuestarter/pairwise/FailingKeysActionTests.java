@@ -20,6 +20,7 @@ import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import io.queuestarter.internal.actuate.answer.CommandResult;
 import io.queuestarter.internal.actuate.answer.KeyList.KeyAction;
 import io.queuestarter.internal.actuate.answer.KeyPlan;
+import io.queuestarter.internal.actuate.answer.ProblemException;
 import io.queuestarter.internal.actuate.command.KeyActions;
 import io.queuestarter.internal.actuate.command.QueueAudit;
 import io.queuestarter.internal.actuate.command.QueueCommands;
@@ -420,9 +421,15 @@ class FailingKeysActionTests {
 	private WebEndpointResponse<?> act(String action, String target, String planId) {
 		Instance instance = this.world.instances.get(0);
 		QueueAudit audit = new QueueAudit((event) -> this.audited.add(((AuditApplicationEvent) event).getAuditEvent()));
-		return this.world.operator.request(instance,
-				() -> new KeyActions(audit, instance.reports, null).execute(instance.queue, action, planId,
-						new QueueCommands.Request(target, null, "INC-7", "ann"), null, (result) -> result));
+		return this.world.operator.request(instance, () -> {
+			try {
+				return new KeyActions(audit, instance.reports, null).execute(instance.queue, action, planId,
+						new QueueCommands.Request(target, null, "INC-7", "ann"), null);
+			}
+			catch (ProblemException ex) {
+				return ex.getProblem().response();
+			}
+		});
 	}
 
 	private KeyAction progress() {

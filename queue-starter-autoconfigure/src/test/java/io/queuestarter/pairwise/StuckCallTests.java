@@ -252,9 +252,8 @@ class StuckCallTests {
 		List<WebEndpointResponse<?>> answers = new ArrayList<>();
 		QueueCommands endpoint = new QueueCommands(new QueueAudit(audited::add), new GroupCommands(former.reports));
 		// The consumer waits inside of a step of the world.
-		this.world.later(45_000,
-				() -> answers.add(this.world.operator.request(former, () -> endpoint.execute(former.queue, "skip",
-						new QueueCommands.Request("trips-0@0", null, "INC-7", "ann"), (result) -> result))));
+		this.world.later(45_000, () -> answers.add(this.world.operator.request(former, () -> endpoint
+			.execute(former.queue, "skip", new QueueCommands.Request("trips-0@0", null, "INC-7", "ann")))));
 		this.account.get(0).command = Command.Action.SKIP;
 
 		this.world.leave(former);

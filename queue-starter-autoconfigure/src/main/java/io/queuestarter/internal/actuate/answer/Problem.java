@@ -41,10 +41,13 @@ public record Problem(String type, String title, int status, String detail, @Nul
 				null, error.getJob());
 	}
 
-	public static Problem unknownQueue(String id, Queues queues) {
-		List<String> known = queues.all().stream().map(Queue::id).toList();
-		return new Problem("queue/unknown-queue", "No such queue", 404,
-				"There is no queue '" + Text.shortened(id) + "'.", suggestion(id, known), known);
+	/** Finds the queue that a request names. */
+	public static Queue requireQueue(String id, Queues queues) {
+		return queues.find(id).orElseThrow(() -> {
+			List<String> known = queues.all().stream().map(Queue::id).toList();
+			return new ProblemException(new Problem("queue/unknown-queue", "No such queue", 404,
+					"There is no queue '" + Text.shortened(id) + "'.", suggestion(id, known), known));
+		});
 	}
 
 	public static Problem unknownParameter(String name, List<String> allowed) {

@@ -21,6 +21,7 @@ import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.util.StringUtils;
 
 import io.queuestarter.internal.actuate.answer.Problem;
+import io.queuestarter.internal.actuate.answer.ProblemException;
 import io.queuestarter.internal.actuate.guard.PayloadAccess;
 import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.base.log.Text;
@@ -140,27 +141,23 @@ public final class DeadLetterActions {
 		if (planId != null) {
 			throw new InvalidParameterException("planId", planId, List.of("only with \"dryRun\": false"));
 		}
-		Problem refusal = this.access.refusal(user, given);
-		if (refusal != null) {
-			return refusal.response();
-		}
+		this.access.requireAllowed(user, given);
 		JobRequest request = request(queue, action, parameters, user);
 		if (dryRun) {
 			return plan(queue, given, request);
 		}
-		Problem problem = checkConfirmation(queue, request, parameters.text("confirm"));
-		return (problem != null) ? problem.response() : start(queue, request);
+		checkConfirmation(queue, request, parameters.text("confirm"));
+		return accepted(start(queue, request));
 	}
 
 	private WebEndpointResponse<?> plan(Queue queue, Map<String, String> given, JobRequest request) {
 		Plan plan = this.planner.plan(queue, request);
 		List<String> undecoded = plan.request().filter().content().undecoded();
 		if (undecoded.size() > ContentSearch.MAX_UNDECODED) {
-			return Problem.of("queue/not-compared", "Too many letters cannot be compared", 409,
+			throw new ProblemException("queue/not-compared", "Too many letters cannot be compared", 409,
 					"The deserializer has failed or was too slow for more than " + ContentSearch.MAX_UNDECODED
 							+ " letters.",
-					"Try again if it needs a schema registry, or leave these letters out with a filter such as 'exception' or 'from'.")
-				.response();
+					"Try again if it needs a schema registry, or leave these letters out with a filter such as 'exception' or 'from'.");
 		}
 		Map<String, String> parameters = new HashMap<>(given);
 		if (!undecoded.isEmpty()) {
@@ -265,16 +262,17 @@ public final class DeadLetterActions {
 		};
 	}
 
-	private @Nullable Problem checkConfirmation(Queue queue, JobRequest request, @Nullable String confirm) {
+	private void checkConfirmation(Queue queue, JobRequest request, @Nullable String confirm) {
 		String expected = confirmation(queue, request);
 		if (expected == null || expected.equals(confirm)) {
-			return null;
+			return;
 		}
 		String warning = MistakenComment.warning(request);
 		String detail = (request.action() == JobAction.PURGE) ? "A purge is final."
 				: "Without a filter, the action applies to all dead letters.";
-		return new Problem("queue/confirm", "Please confirm", 409, (warning != null) ? warning + " " + detail : detail,
-				"Send \"confirm\": \"" + expected + "\" to continue.", List.of(expected));
+		throw new ProblemException(
+				new Problem("queue/confirm", "Please confirm", 409, (warning != null) ? warning + " " + detail : detail,
+						"Send \"confirm\": \"" + expected + "\" to continue.", List.of(expected)));
 	}
 
 	/**
@@ -302,16 +300,11 @@ public final class DeadLetterActions {
 		PlanId plan = PlanId.parse(planId);
 		if (plan == null || !plan.queue().equals(queue.id()) || plan.expires().isBefore(queue.time().brokerNow())
 				|| !action.name().equalsIgnoreCase(plan.parameters().get("action"))) {
-			return Problem
-				.of("queue/unknown-plan", "No such plan", 404,
-						"'planId' is no plan for this action and queue, is incomplete or has expired.",
-						"Create a plan with \"dryRun\": true. It is valid for 10 minutes.")
-				.response();
+			throw new ProblemException("queue/unknown-plan", "No such plan", 404,
+					"'planId' is no plan for this action and queue, is incomplete or has expired.",
+					"Create a plan with \"dryRun\": true. It is valid for 10 minutes.");
 		}
-		Problem refusal = this.access.refusal(user, plan.parameters());
-		if (refusal != null) {
-			return refusal.response();
-		}
+		this.access.requireAllowed(user, plan.parameters());
 		Map<String, String> planned = new HashMap<>(plan.parameters());
 		for (String name : AFTER_PLAN) {
 			String value = parameters.text(name);
@@ -325,19 +318,16 @@ public final class DeadLetterActions {
 		request.filter()
 			.content()
 			.leaveUndecoded(StringUtils.commaDelimitedListToSet(plan.parameters().get(UNDECODED)));
-		Problem problem = checkConfirmation(queue, request, parameters.text("confirm"));
-		if (problem != null) {
-			return problem.response();
-		}
+		checkConfirmation(queue, request, parameters.text("confirm"));
 		this.executions.values().removeIf((other) -> other.expires.isBefore(queue.time().brokerNow()));
 		// A plan whose job has waited in vain can be executed again without the wait.
-		return this.executions
+		return accepted(this.executions
 			.computeIfAbsent(planId + " " + request.options().ignoresListener(),
 					(id) -> new PlanExecution(plan.expires()))
-			.startOnce(() -> start(queue, request));
+			.startOnce(() -> start(queue, request)));
 	}
 
-	private WebEndpointResponse<?> start(Queue queue, JobRequest request) {
+	private Started start(Queue queue, JobRequest request) {
 		try {
 			JobView job = this.jobs.start(queue, request);
 			this.reports.reportNow(queue);
@@ -345,15 +335,15 @@ public final class DeadLetterActions {
 			if (warning != null) {
 				LOGGER.warn("Job '{}' of queue '{}': {}", job.id(), queue.id(), warning);
 			}
-			return accepted(warning, job);
+			return new Started(warning, job);
 		}
 		catch (JobRunningException ex) {
-			return Problem.jobRunning(ex).response();
+			throw new ProblemException(Problem.jobRunning(ex));
 		}
 	}
 
-	private static WebEndpointResponse<Started> accepted(@Nullable String warning, JobView job) {
-		return new WebEndpointResponse<>(new Started(warning, job), 202);
+	private static WebEndpointResponse<Started> accepted(Started started) {
+		return new WebEndpointResponse<>(started, 202);
 	}
 
 	/**
@@ -371,26 +361,18 @@ public final class DeadLetterActions {
 			this.expires = expires;
 		}
 
-		synchronized WebEndpointResponse<?> startOnce(Supplier<WebEndpointResponse<?>> start) {
+		synchronized Started startOnce(Supplier<Started> start) {
 			String startedJobId = this.job;
-			if (startedJobId != null) {
-				return DeadLetterActions.this.jobs.find(startedJobId)
-					.<WebEndpointResponse<?>>map((started) -> accepted(null, started))
-					.orElseGet(() -> forgotten(startedJobId));
+			if (startedJobId == null) {
+				Started started = start.get();
+				this.job = started.job().id();
+				return started;
 			}
-			WebEndpointResponse<?> response = start.get();
-			if (response.getBody() instanceof Started begun) {
-				this.job = begun.job().id();
-			}
-			return response;
-		}
-
-		private WebEndpointResponse<?> forgotten(String startedJobId) {
-			return Problem
-				.of("queue/plan-carried-out", "Plan already executed", 409,
+			JobView earlier = DeadLetterActions.this.jobs.find(startedJobId)
+				.orElseThrow(() -> new ProblemException("queue/plan-carried-out", "Plan already executed", 409,
 						"Job '" + startedJobId + "' executed this plan and is no longer listed.",
-						"Create a new plan with \"dryRun\": true.")
-				.response();
+						"Create a new plan with \"dryRun\": true."));
+			return new Started(null, earlier);
 		}
 
 	}

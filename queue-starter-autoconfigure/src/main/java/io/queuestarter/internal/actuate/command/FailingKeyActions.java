@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -18,7 +17,7 @@ import org.springframework.util.StringUtils;
 import io.queuestarter.internal.actuate.answer.CommandResult;
 import io.queuestarter.internal.actuate.answer.KeyList.KeyAction;
 import io.queuestarter.internal.actuate.answer.KeyPlan;
-import io.queuestarter.internal.actuate.answer.Problem;
+import io.queuestarter.internal.actuate.answer.ProblemException;
 import io.queuestarter.internal.base.names.ValueParser;
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.browse.search.InvalidParameterException;
@@ -46,44 +45,40 @@ record FailingKeyActions(QueueAudit audit, Reports reports) {
 
 	static final String ONLY_A_PLAN = "This is only a plan. To execute it, send the action again with planId and reason.";
 
-	WebEndpointResponse<?> execute(Queue queue, KeyOutcome outcome, @Nullable String planId,
-			QueueCommands.Request request, Function<CommandResult, Object> answer) {
+	WebEndpointResponse<CommandResult> execute(Queue queue, KeyOutcome outcome, @Nullable String planId,
+			QueueCommands.Request request) {
 		request.requireWholeQueue();
 		if (outcome == KeyOutcome.DEAD_LETTER && !queue.topics().writesDeadLetters()) {
-			return QueueCommands.noDeadLetters(queue, "Use action '" + SKIP + "' to drop the records.").response();
+			throw QueueCommands.noDeadLetters(queue, "Use action '" + SKIP + "' to drop the records.");
 		}
 		Commands commands = QueueControl.of(queue).commands();
 		commands.refresh();
 		KeyAction other = stored(queue, this.reports.of(queue));
 		if (other != null && other.running() && other.skips() != (outcome == KeyOutcome.SKIP)) {
-			return isRunning(other.by(), "Send " + (other.skips() ? SKIP : DEAD_LETTER)
+			throw isRunning(other.by(), "Send " + (other.skips() ? SKIP : DEAD_LETTER)
 					+ " to add further keys to it, wait until it ends, or stop it with the action cancel-key.");
 		}
-		return StringUtils.hasText(planId) ? start(queue, outcome, planId, request, answer)
-				: plan(queue, outcome, request.by(), other, answer);
+		return StringUtils.hasText(planId) ? start(queue, outcome, planId, request)
+				: plan(queue, outcome, request.by(), other);
 	}
 
-	private static WebEndpointResponse<?> isRunning(String by, String remedy) {
-		return Problem
-			.of("queue/key-action-running", "Another action is running", 409,
-					"An action on all failing keys is running, by " + by + "; nothing was done.", remedy)
-			.response();
+	private static ProblemException isRunning(String by, String remedy) {
+		return new ProblemException("queue/key-action-running", "Another action is running", 409,
+				"An action on all failing keys is running, by " + by + "; nothing was done.", remedy);
 	}
 
 	/** All instances must answer, because a late one would add keys that nobody saw. */
-	private WebEndpointResponse<?> plan(Queue queue, KeyOutcome outcome, String by, @Nullable KeyAction other,
-			Function<CommandResult, Object> answer) {
+	private WebEndpointResponse<CommandResult> plan(Queue queue, KeyOutcome outcome, String by,
+			@Nullable KeyAction other) {
 		Instant now = queue.time().brokerNow();
 		String valid = Objects.toString(keyCommands(queue).validPlans(), Long.toString(now.toEpochMilli()));
 		Command request = new Command(Command.Action.of(outcome), FailingKeysPlan.TARGET, now,
 				now.plus(PlanId.VALIDITY), by, "", valid);
 		Group group = new GroupCommands(this.reports).askAll(queue, request);
 		if (!group.isComplete() || !GroupCommands.haveAnswered(group, request)) {
-			return Problem
-				.of("queue/plan-incomplete", "Not all instances have answered", 503,
-						"The failing keys of some partitions are unknown. " + GroupCommands.explainMissingAnswer(group),
-						"Try again when the group is stable, and all its instances have this version.")
-				.response();
+			throw new ProblemException("queue/plan-incomplete", "Not all instances have answered", 503,
+					"The failing keys of some partitions are unknown. " + GroupCommands.explainMissingAnswer(group),
+					"Try again when the group is stable, and all its instances have this version.");
 		}
 		List<FailingKeysCommand> parts = FailingKeysPlan.parts(queue, request,
 				group.fresh().stream().flatMap((report) -> report.status().commands().results().keySet().stream()));
@@ -95,7 +90,7 @@ record FailingKeyActions(QueueAudit audit, Reports reports) {
 						Long.toString((keys > 0) ? Math.max(keys, records) : 0), "valid", valid, "parts",
 						parts.stream().map(FailingKeysCommand::text).collect(Collectors.joining(" "))),
 				new PlanEnds(Map.of(), Map.of()));
-		return new WebEndpointResponse<>(answer.apply(new CommandResult(false, ONLY_A_PLAN, describe(id))));
+		return new WebEndpointResponse<>(new CommandResult(false, ONLY_A_PLAN, describe(id)));
 	}
 
 	private static KeyPlan describe(PlanId id) {
@@ -105,17 +100,17 @@ record FailingKeyActions(QueueAudit audit, Reports reports) {
 				id.text(), id.expires());
 	}
 
-	private WebEndpointResponse<?> start(Queue queue, KeyOutcome outcome, String planId, QueueCommands.Request request,
-			Function<CommandResult, Object> answer) {
+	private WebEndpointResponse<CommandResult> start(Queue queue, KeyOutcome outcome, String planId,
+			QueueCommands.Request request) {
 		Instant now = queue.time().brokerNow();
 		PlanId id = PlanId.parse(planId);
 		if (id == null || !id.queue().equals(queue.id()) || id.expires().isBefore(now)
 				|| !outcome.id().equals(id.parameters().get("failing-keys"))) {
-			return KeyActions
+			throw KeyActions
 				.unknownPlan("'planId' is no plan for this action and queue, is incomplete or has expired.");
 		}
 		if (!id.parameters().getOrDefault("valid", "").equals(keyCommands(queue).validPlans())) {
-			return KeyActions.unknownPlan("The offsets were reset after this plan.");
+			throw KeyActions.unknownPlan("The offsets were reset after this plan.");
 		}
 		long planMillis = id.expires().minus(PlanId.VALIDITY).toEpochMilli();
 		String reason = request.requiredReason();
@@ -128,7 +123,7 @@ record FailingKeyActions(QueueAudit audit, Reports reports) {
 		List<Command> earlier = keyCommands(queue).onFailingKeys();
 		if (parts.isEmpty()
 				|| earlier.stream().anyMatch((part) -> FailingKeysCommand.required(part).planMillis() == planMillis)) {
-			return KeyActions.unknownPlan("The plan has no new keys, or was executed already.");
+			throw KeyActions.unknownPlan("The plan has no new keys, or was executed already.");
 		}
 		// The parts that still run continue, and the others are replaced.
 		Group before = this.reports.of(queue);
@@ -138,7 +133,7 @@ record FailingKeyActions(QueueAudit audit, Reports reports) {
 				ended.add(part.target());
 			}
 			else if (part.since().toEpochMilli() > planMillis) {
-				return isRunning(part.by(), "It began after this plan. Make a new plan, which includes its keys.");
+				throw isRunning(part.by(), "It began after this plan. Make a new plan, which includes its keys.");
 			}
 		}
 		KeyPlan plan = describe(id);
@@ -151,14 +146,13 @@ record FailingKeyActions(QueueAudit audit, Reports reports) {
 		});
 		KeyAction action = stored(queue, group);
 		if (action == null) {
-			return new WebEndpointResponse<>(
-					answer.apply(new CommandResult(false, "It was cancelled before it had finished.", plan)), 202);
+			return new WebEndpointResponse<>(new CommandResult(false, "It was cancelled before it had finished.", plan),
+					202);
 		}
 		boolean isDone = action.done();
 		String detail = isDone ? "All keys of the plan are finished." : progressOf(action) + " queues/" + queue.id()
 				+ "/keys shows under 'actions' whether the others follow. " + Objects.toString(action.advice(), "");
-		return new WebEndpointResponse<>(answer.apply(new CommandResult(isDone, detail.strip(), plan)),
-				isDone ? 200 : 202);
+		return new WebEndpointResponse<>(new CommandResult(isDone, detail.strip(), plan), isDone ? 200 : 202);
 	}
 
 	/** Also removes an action that was only partly carried out from the list. */

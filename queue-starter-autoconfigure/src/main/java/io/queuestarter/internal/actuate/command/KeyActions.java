@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -19,7 +18,7 @@ import org.springframework.util.StringUtils;
 import io.queuestarter.internal.actuate.answer.CommandResult;
 import io.queuestarter.internal.actuate.answer.KeyList.KeyAction;
 import io.queuestarter.internal.actuate.answer.KeyPlan;
-import io.queuestarter.internal.actuate.answer.Problem;
+import io.queuestarter.internal.actuate.answer.ProblemException;
 import io.queuestarter.internal.actuate.answer.RecordActions;
 import io.queuestarter.internal.actuate.content.ContentView;
 import io.queuestarter.internal.actuate.content.Excerpt;
@@ -68,47 +67,40 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 	/** More could fill the store, and each makes a new instance read a record. */
 	private static final int MAX_IN_FORCE = 200;
 
-	/**
-	 * Plans, executes or cancels an action.
-	 * @param answer makes the body of the response
-	 */
-	public WebEndpointResponse<?> execute(Queue queue, String name, @Nullable String planId,
-			QueueCommands.Request request, ContentView contents, Function<CommandResult, Object> answer) {
+	/** Plans, executes or cancels an action. */
+	public WebEndpointResponse<CommandResult> execute(Queue queue, String name, @Nullable String planId,
+			QueueCommands.Request request, ContentView contents) {
 		if (StringUtils.hasText(request.duration())) {
 			throw new InvalidParameterException("duration", request.duration(), List.of("omit it for action " + name));
 		}
 		FailingKeyActions onAll = new FailingKeyActions(this.audit, this.reports);
 		if (name.equals(CANCEL)) {
-			return new WebEndpointResponse<>(answer.apply(request.targetOrEmpty().equals(KeyAction.FAILING_KEYS)
-					? onAll.cancel(queue, request) : cancel(queue, request)));
+			return new WebEndpointResponse<>(request.targetOrEmpty().equals(KeyAction.FAILING_KEYS)
+					? onAll.cancel(queue, request) : cancel(queue, request));
 		}
 		if (!RecordActions.isByKey(queue)) {
-			return Problem
-				.of("queue/not-ordered-by-key", "No order by key", 409,
-						"Queue '" + queue.id() + "' does not have ordering: key.",
-						"Act on single records, with the action skip or dead-letter.")
-				.response();
+			throw new ProblemException("queue/not-ordered-by-key", "No order by key", 409,
+					"Queue '" + queue.id() + "' does not have ordering: key.",
+					"Act on single records, with the action skip or dead-letter.");
 		}
 		if (queue.consumers().hasByteInterceptors()) {
-			return Problem
-				.of("queue/keys-intercepted", "Keys may be changed", 409, "Queue '" + queue.id()
-						+ "' has a ConsumerInterceptor for bytes, so its keys may differ from those in the topic.",
-						"Act on single records, with the action skip or dead-letter.")
-				.response();
+			throw new ProblemException("queue/keys-intercepted", "Keys may be changed", 409,
+					"Queue '" + queue.id()
+							+ "' has a ConsumerInterceptor for bytes, so its keys may differ from those in the topic.",
+					"Act on single records, with the action skip or dead-letter.");
 		}
 		if (name.equals(FailingKeyActions.SKIP) || name.equals(FailingKeyActions.DEAD_LETTER)) {
-			return onAll.execute(queue, outcomeOf(name), planId, request, answer);
+			return onAll.execute(queue, outcomeOf(name), planId, request);
 		}
-		return StringUtils.hasText(planId) ? start(queue, name, planId, request, contents, answer)
-				: plan(queue, name, request.targetOrEmpty(), contents, answer);
+		return StringUtils.hasText(planId) ? start(queue, name, planId, request, contents)
+				: plan(queue, name, request.targetOrEmpty(), contents);
 	}
 
 	private static KeyOutcome outcomeOf(String name) {
 		return name.startsWith(KeyOutcome.SKIP.id()) ? KeyOutcome.SKIP : KeyOutcome.DEAD_LETTER;
 	}
 
-	private WebEndpointResponse<?> plan(Queue queue, String name, String target, ContentView contents,
-			Function<CommandResult, Object> answer) {
+	private WebEndpointResponse<CommandResult> plan(Queue queue, String name, String target, ContentView contents) {
 		TopicPartition partition = Command.partitionOf(target);
 		if (partition == null || !target.matches(".+@\\d{1,18}") || !queue.topics().consumes(partition.topic())
 				|| !queue.cluster().topics().state(partition.topic()).partitions().contains(partition)) {
@@ -129,26 +121,21 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 		ConsumerRecord<byte[], byte[]> first = (named == null && atTarget != null)
 				? read(queue, partition, atTarget.lastOffset()) : named;
 		if (first == null) {
-			return Problem
-				.of("queue/no-such-key", "No such key", 404, "The topic has no record " + target + ".",
-						"If it is unfinished, use the action skip or dead-letter for that record alone.")
-				.response();
+			throw new ProblemException("queue/no-such-key", "No such key", 404,
+					"The topic has no record " + target + ".",
+					"If it is unfinished, use the action skip or dead-letter for that record alone.");
 		}
 		KeyStatus reported = (atTarget != null) ? atTarget : withSameKey(queue, first, listed);
-		Problem problem = check(queue, name, first);
-		problem = (problem != null) ? problem
-				: checkStart(queue, target, offset, reported, group.partitions().get(partition.toString()));
-		if (problem != null) {
-			return problem.response();
-		}
+		check(queue, name, first);
+		checkStart(queue, target, offset, reported, group.partitions().get(partition.toString()));
 		KeyScan scan = this.browser.lend(ReadAccess.of(queue), (scanner) -> KeyScan.run(queue, first,
 				(reported != null) ? reported.firstOffset() : offset, reported, scanner, timeout));
 		PlanId id = new PlanId(queue.id(), queue.time().brokerNow().plus(PlanId.VALIDITY),
 				Map.of("command", scan.command(outcomeOf(name)).text(), "records", Long.toString(scan.records()),
 						"estimated", Boolean.toString(scan.isEstimate())),
 				new PlanEnds(Map.of(), Map.of()));
-		return new WebEndpointResponse<>(answer.apply(new CommandResult(false, FailingKeyActions.ONLY_A_PLAN,
-				describe(queue, id, scan.command(outcomeOf(name)), first, contents))));
+		return new WebEndpointResponse<>(new CommandResult(false, FailingKeyActions.ONLY_A_PLAN,
+				describe(queue, id, scan.command(outcomeOf(name)), first, contents)));
 	}
 
 	private @Nullable ConsumerRecord<byte[], byte[]> read(Queue queue, TopicPartition partition, long offset) {
@@ -159,18 +146,17 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 			.orElse(null);
 	}
 
-	/** Returns why the action is impossible for a record's key, or null. */
-	private static @Nullable Problem check(Queue queue, String name, ConsumerRecord<byte[], byte[]> first) {
+	/** Refuses an action that is impossible for a record's key. */
+	private static void check(Queue queue, String name, ConsumerRecord<byte[], byte[]> first) {
 		RecordContext context = queue.settings().lanes().rules().of(first.headers());
 		String position = first.topic() + "-" + first.partition() + "@" + first.offset();
 		if (!context.isServed()) {
-			return Problem.of("queue/no-such-key", "No such key", 404,
+			throw new ProblemException("queue/no-such-key", "No such key", 404,
 					"Record " + position + " is of a lane that this queue does not serve.", null);
 		}
 		if (name.equals(DEAD_LETTER) && !RecordActions.hasDeadLetters(queue, context.lane())) {
-			return QueueCommands.noDeadLetters(queue, "Use action 'skip-key' to drop the records.");
+			throw QueueCommands.noDeadLetters(queue, "Use action 'skip-key' to drop the records.");
 		}
-		return null;
 	}
 
 	/** The listed key to which a record belongs, or null. */
@@ -187,17 +173,17 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 	}
 
 	/**
-	 * Returns a problem if the reports show that the target is not the first unfinished
-	 * record of its key. That of a busy key changes all the time, so any of its records
-	 * will do. The reports do not list all records, so the owner checks again.
+	 * Refuses the target if the reports show that it is not the first unfinished record
+	 * of its key. That of a busy key changes all the time, so any of its records will do.
+	 * The reports do not list all records, so the owner checks again.
 	 */
-	private static @Nullable Problem checkStart(Queue queue, String target, long offset, @Nullable KeyStatus key,
+	private static void checkStart(Queue queue, String target, long offset, @Nullable KeyStatus key,
 			Group.@Nullable Owned owner) {
-		if (key != null) {
-			return (key.firstOffset() < offset && key.perSecond() == 0) ? notFirst(queue, target) : null;
+		if (key != null && key.firstOffset() < offset && key.perSecond() == 0) {
+			throw notFirst(queue, target);
 		}
-		if (owner == null || !owner.report().isFresh()) {
-			return null;
+		if (key != null || owner == null || !owner.report().isFresh()) {
+			return;
 		}
 		PartitionStatus status = owner.status();
 		Optional<PartitionStatus.Span> span = status.spans()
@@ -205,17 +191,19 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 			.filter((each) -> each.first() <= offset && offset <= each.last())
 			.findAny();
 		if (span.isEmpty() && offset < Math.max(status.committed(), status.listedTo())) {
-			return Problem.of("queue/no-such-record", "No such record", 404,
+			throw new ProblemException("queue/no-such-record", "No such record", 404,
 					"Record " + target + " is finished or has left this partition.",
 					"Name the key's first unfinished record. queues/" + queue.id() + "/keys lists it as 'target'.");
 		}
 		boolean isFollower = span.filter((each) -> each.waitsFor() == WaitReason.KEY).isPresent()
 				|| status.records().stream().anyMatch((each) -> each.offset() == offset && each.follower());
-		return isFollower ? notFirst(queue, target) : null;
+		if (isFollower) {
+			throw notFirst(queue, target);
+		}
 	}
 
-	private static Problem notFirst(Queue queue, String position) {
-		return Problem.of("queue/not-first-of-key", "Not the first record of its key", 409,
+	private static ProblemException notFirst(Queue queue, String position) {
+		return new ProblemException("queue/not-first-of-key", "Not the first record of its key", 409,
 				"Record " + position + " waits for an earlier record of its key; nothing was done.",
 				"Name the key's first unfinished record. queues/" + queue.id() + "/keys lists it as 'target'.");
 	}
@@ -230,8 +218,8 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 				Boolean.parseBoolean(id.parameters().get("estimated")), id.text(), id.expires());
 	}
 
-	private WebEndpointResponse<?> start(Queue queue, String name, String planId, QueueCommands.Request request,
-			ContentView contents, Function<CommandResult, Object> answer) {
+	private WebEndpointResponse<CommandResult> start(Queue queue, String name, String planId,
+			QueueCommands.Request request, ContentView contents) {
 		if (!request.targetOrEmpty().isEmpty()) {
 			throw new InvalidParameterException("target", request.targetOrEmpty(),
 					List.of("omit it with planId: the plan defines it"));
@@ -241,7 +229,7 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 		KeyCommand command = (id != null) ? KeyCommand.parse(id.parameters().getOrDefault("command", "")) : null;
 		if (id == null || command == null || !id.queue().equals(queue.id()) || id.expires().isBefore(now)
 				|| command.outcome() != outcomeOf(name) || !queue.topics().consumes(command.partition().topic())) {
-			return unknownPlan("'planId' is no plan for this action and queue, is incomplete or has expired.");
+			throw unknownPlan("'planId' is no plan for this action and queue, is incomplete or has expired.");
 		}
 		Command stored = command.command(now, request.by(), request.requiredReason());
 		ConsumerRecord<byte[], byte[]> sample = this.browser
@@ -249,12 +237,9 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 					(scanner) -> Optional.ofNullable(command.readSample(scanner, this.browser.settings().timeout())))
 			.orElse(null);
 		if (sample == null) {
-			return unknownPlan("The last record of the plan is no longer in the topic.");
+			throw unknownPlan("The last record of the plan is no longer in the topic.");
 		}
-		Problem conflict = conflict(queue, command, sample);
-		if (conflict != null) {
-			return conflict.response();
-		}
+		checkConflicts(queue, command, sample);
 		KeyPlan plan = describe(queue, id, command, sample, contents);
 		Runnable event = () -> this.audit.publishKeyAction("QUEUE_KEY_" + stored.action().past(), queue.id(), plan,
 				stored);
@@ -262,7 +247,7 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 				event);
 		if (asked.results(stored).contains(KeyCommands.NOT_FIRST)) {
 			QueueControl.of(queue).commands().end(stored.target());
-			return notFirst(queue, command.partition() + "@" + command.firstOffset()).response();
+			throw notFirst(queue, command.partition() + "@" + command.firstOffset());
 		}
 		event.run();
 		Group group = asked.results(stored).isEmpty() ? asked
@@ -279,7 +264,7 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 								? "It is stored for the owner of the partition. "
 										+ GroupCommands.explainMissingAnswer(group)
 								: "Nothing is done, because the last record of the plan is no longer in the topic.";
-		return new WebEndpointResponse<>(answer.apply(new CommandResult(isDone, detail, plan)), isDone ? 200 : 202);
+		return new WebEndpointResponse<>(new CommandResult(isDone, detail, plan), isDone ? 200 : 202);
 	}
 
 	private static boolean isInForce(Queue queue, Command stored) {
@@ -292,14 +277,14 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 	}
 
 	/**
-	 * Returns a problem if another action still works on the same records. A skip must
+	 * Refuses the command if another action still works on the same records. A skip must
 	 * not drop what somebody else is saving as dead letters.
 	 */
-	private @Nullable Problem conflict(Queue queue, KeyCommand command, ConsumerRecord<byte[], byte[]> sample) {
+	private void checkConflicts(Queue queue, KeyCommand command, ConsumerRecord<byte[], byte[]> sample) {
 		QueueControl.of(queue).commands().refresh();
 		List<Command> inForce = QueueControl.of(queue).commands().keyCommands().inForce();
 		if (inForce.size() >= MAX_IN_FORCE) {
-			return Problem.of("queue/key-action-running", "Another action is running", 409,
+			throw new ProblemException("queue/key-action-running", "Another action is running", 409,
 					inForce.size() + " actions on single keys are in force; nothing was done.",
 					"Use the action " + FailingKeyActions.DEAD_LETTER + " or " + FailingKeyActions.SKIP
 							+ ", or wait until they end.");
@@ -312,20 +297,17 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 			if (overlaps && !this.reports.of(queue).results(stored).contains(KeyCommands.DONE)
 					&& Stream.ofNullable(read(queue, other.partition(), other.sampleOffset()))
 						.anyMatch((record) -> Arrays.equals(record.key(), sample.key()))) {
-				return Problem.of("queue/key-action-running", "Another action is running", 409,
+				throw new ProblemException("queue/key-action-running", "Another action is running", 409,
 						"The records of this key in " + other.range() + " are being " + other.outcome().pastTense()
 								+ ", by " + stored.by() + "; nothing was done.",
 						"Wait until that ends, or stop it with the action cancel-key.");
 			}
 		}
-		return null;
 	}
 
-	static WebEndpointResponse<?> unknownPlan(String detail) {
-		return Problem
-			.of("queue/unknown-plan", "No such plan", 404, detail,
-					"Send the action with a target and without planId, to get a new plan. It is valid for 10 minutes.")
-			.response();
+	static ProblemException unknownPlan(String detail) {
+		return new ProblemException("queue/unknown-plan", "No such plan", 404, detail,
+				"Send the action with a target and without planId, to get a new plan. It is valid for 10 minutes.");
 	}
 
 	private CommandResult cancel(Queue queue, QueueCommands.Request request) {

@@ -18,7 +18,7 @@ import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.util.StringUtils;
 
 import io.queuestarter.internal.actuate.answer.CommandResult;
-import io.queuestarter.internal.actuate.answer.Problem;
+import io.queuestarter.internal.actuate.answer.ProblemException;
 import io.queuestarter.internal.base.cluster.TopicAdmin;
 import io.queuestarter.internal.base.names.ValueParser;
 import io.queuestarter.internal.control.QueueControl;
@@ -73,10 +73,8 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 	/**
 	 * Checks and executes an action other than the change of a limit.
 	 * @param name name of the action, such as {@code pause}
-	 * @param answer makes the body of the response
 	 */
-	public WebEndpointResponse<?> execute(Queue queue, @Nullable String name, Request request,
-			Function<CommandResult, Object> answer) {
+	public WebEndpointResponse<CommandResult> execute(Queue queue, @Nullable String name, Request request) {
 		String target = request.targetOrEmpty();
 		if (RESUME.equals(name)) {
 			if (!isInForce(QueueControl.of(queue).commands().pauses(), target)) {
@@ -87,8 +85,7 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 			CommandResult result = this.groupCommands.awaitConfirmation(queue, target, null);
 			String containerHint = queue.pausesAndLimits().container().targets().isEmpty() ? ""
 					: " The application still pauses its listener container.";
-			return new WebEndpointResponse<>(
-					answer.apply(new CommandResult(result.carriedOut(), result.detail() + containerHint)));
+			return new WebEndpointResponse<>(new CommandResult(result.carriedOut(), result.detail() + containerHint));
 		}
 		Action action = OFFERED.stream()
 			.filter((each) -> each.id().equals(name))
@@ -100,24 +97,24 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 			request.requireWholeQueue();
 			Command end = new Command(action, Command.SEARCH, now, now.plus(GroupCommands.SHORT_VALIDITY), request.by(),
 					reason);
-			return new WebEndpointResponse<>(answer.apply(
-					executeOnAllInstances(queue, end, "QUEUE_SEARCH_ENDED", "Partitions whose search has ended: %d.")));
+			return new WebEndpointResponse<>(
+					executeOnAllInstances(queue, end, "QUEUE_SEARCH_ENDED", "Partitions whose search has ended: %d."));
 		}
 		if (action == Action.RETRY_ALL) {
 			request.requireWholeQueue();
-			return new WebEndpointResponse<>(answer
-				.apply(executeOnAllInstances(queue, RetryAll.command(queue, request.by(), reason), "QUEUE_ALL_RETRIED",
-						"Records in memory whose delay has ended: %d. Those that wait in Kafka follow.")));
+			return new WebEndpointResponse<>(
+					executeOnAllInstances(queue, RetryAll.command(queue, request.by(), reason), "QUEUE_ALL_RETRIED",
+							"Records in memory whose delay has ended: %d. Those that wait in Kafka follow."));
 		}
 		if (action != Action.PAUSE) {
 			return executeOnRecord(queue,
-					new Command(action, target, now, now.plus(RECORD_COMMAND_VALIDITY), request.by(), reason), answer);
+					new Command(action, target, now, now.plus(RECORD_COMMAND_VALIDITY), request.by(), reason));
 		}
 		Command pause = new Command(action, target, now, expiryOf(now, request.duration()), request.by(), reason);
 		requirePauseTarget(queue, target);
 		audited(() -> QueueControl.of(queue).commands().give(pause), () -> this.audit.publishCommand("QUEUE_PAUSED",
 				queue.id(), target, request.by(), reason, request.duration()));
-		return new WebEndpointResponse<>(answer.apply(this.groupCommands.awaitConfirmation(queue, target, pause)));
+		return new WebEndpointResponse<>(this.groupCommands.awaitConfirmation(queue, target, pause));
 	}
 
 	/**
@@ -141,12 +138,8 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 	 * command stays stored. The status is then 202, or 200 if the reports have a problem
 	 * that keeps other instances from confirming.
 	 */
-	private WebEndpointResponse<?> executeOnRecord(Queue queue, Command command,
-			Function<CommandResult, Object> answer) {
-		Problem problem = checkRecordCommand(queue, command);
-		if (problem != null) {
-			return problem.response();
-		}
+	private WebEndpointResponse<CommandResult> executeOnRecord(Queue queue, Command command) {
+		checkRecordCommand(queue, command);
 		Runnable event = () -> this.audit.publishCommand("QUEUE_" + command.action().past(), queue.id(),
 				command.target(), command.by(), command.reason(), null);
 		auditedIfUnconfirmed(() -> this.groupCommands.askOne(queue, command), event);
@@ -154,32 +147,32 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 		List<Integer> results = asked.results(command);
 		if (results.contains(OneTimeCommands.STILL_WAITS)) {
 			QueueControl.of(queue).commands().end(command.target());
-			return new WebEndpointResponse<>(answer.apply(new CommandResult(false,
-					"The retry has no effect, because the record waits for something else, such as an earlier record or call of its key or partition, a free slot, or the end of a pause or outage.")));
+			return new WebEndpointResponse<>(new CommandResult(false,
+					"The retry has no effect, because the record waits for something else, such as an earlier record or call of its key or partition, a free slot, or the end of a pause or outage."));
 		}
 		if (results.contains(OneTimeCommands.WAIT_ENDED) && !results.contains(1)) {
 			event.run();
 			return new WebEndpointResponse<>(
-					answer.apply(new CommandResult(false,
+					new CommandResult(false,
 							"The wait for the call has ended, and the partition goes to its next owner. " + (results
 								.contains(0) ? "That owner has finished the record before it could skip it."
-										: "The command is stored for a minute, so that this owner skips the record."))),
+										: "The command is stored for a minute, so that this owner skips the record.")),
 					results.contains(0) ? 200 : 202);
 		}
 		if (!results.isEmpty() && !results.contains(1)) {
 			// Remove the command, or the next owner of the partition would try it again.
 			QueueControl.of(queue).commands().end(command.target());
-			return noSuchRecord(command, "It is finished or has left this partition." + MOVED_HINT).response();
+			throw noSuchRecord(command, "It is finished or has left this partition." + MOVED_HINT);
 		}
 		event.run();
 		return results.isEmpty()
 				? new WebEndpointResponse<>(
-						answer.apply(new CommandResult(false,
+						new CommandResult(false,
 								"It is stored for a minute, for the instance that has the record. "
-										+ GroupCommands.explainMissingAnswer(asked))),
+										+ GroupCommands.explainMissingAnswer(asked)),
 						(asked.problem() != null) ? 200 : 202)
 				: new WebEndpointResponse<>(
-						answer.apply(new CommandResult(true, "The instance that has the record has carried it out.")));
+						new CommandResult(true, "The instance that has the record has carried it out."));
 	}
 
 	/**
@@ -216,16 +209,13 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 		}
 	}
 
-	/**
-	 * Returns a problem if the setting is {@code fresh-first} and the queue's ordering or
-	 * delay rules it out; otherwise null.
-	 */
-	public static @Nullable Problem freshFirstConflict(Queue queue, String setting) {
-		boolean isExcluded = setting.equals(LiveSetting.FRESH_FIRST.id())
-				&& !queue.settings().properties().allowsFreshFirst();
-		return isExcluded ? Problem.of("queue/oldest-first", "Records must run oldest first", 409,
-				"Queue '" + queue.id() + "' has an ordering or a delay, so new records cannot go first.",
-				"Remove that setting if the records may run in any order.") : null;
+	/** Refuses {@code fresh-first} if the queue's ordering or delay rules it out. */
+	public static void checkFreshFirst(Queue queue, String setting) {
+		if (setting.equals(LiveSetting.FRESH_FIRST.id()) && !queue.settings().properties().allowsFreshFirst()) {
+			throw new ProblemException("queue/oldest-first", "Records must run oldest first", 409,
+					"Queue '" + queue.id() + "' has an ordering or a delay, so new records cannot go first.",
+					"Remove that setting if the records may run in any order.");
+		}
 	}
 
 	/** Changes a limit for all instances, or ends such a change. */
@@ -355,41 +345,42 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 	}
 
 	/**
-	 * Returns a problem if a command's record is known not to be waiting or running, or
-	 * if it cannot be dead-lettered for lack of a topic; otherwise null. A command must
-	 * never wait for a record that is still to come.
+	 * Refuses a command if its record is known not to be waiting or running, or if it
+	 * cannot be dead-lettered for lack of a topic. A command must never wait for a record
+	 * that is still to come.
 	 */
-	private @Nullable Problem checkRecordCommand(Queue queue, Command command) {
+	private void checkRecordCommand(Queue queue, Command command) {
 		TopicPartition partition = Command.partitionOf(command.target());
 		if (partition == null || !command.target().matches(".+@\\d{1,18}") || !reads(queue, partition)) {
 			throw new InvalidParameterException("target", command.target(), List.of("a record, such as trips-0@1042"));
 		}
 		if (command.action() == Action.DEAD_LETTER && !queue.topics().writesDeadLetters()) {
-			return noDeadLetters(queue, "Use action 'skip' to drop the record.");
+			throw noDeadLetters(queue, "Use action 'skip' to drop the record.");
 		}
 		if (command.action() == Action.SKIP && hasStuckCall(queue, command, partition)) {
-			return null;
+			return;
 		}
 		OpenRecords records = queue.recordsOf(partition);
 		if (records != null && !records.isRevoked()) {
 			long offset = command.offset();
 			if (records.mayAwaitItsTurn(offset)) {
-				return awaitsItsTurn(command);
+				throw awaitsItsTurn(command);
 			}
-			boolean isMissing = records.find(offset) == null
-					&& (records.isFinished(offset) || !records.hasRead(offset));
-			return isMissing ? noSuchRecord(command,
-					"It is finished, has left this partition, or was not read yet." + MOVED_HINT) : null;
+			if (records.find(offset) == null && (records.isFinished(offset) || !records.hasRead(offset))) {
+				throw noSuchRecord(command,
+						"It is finished, has left this partition, or was not read yet." + MOVED_HINT);
+			}
+			return;
 		}
 		// This instance does not have the partition, so use the end offset, the owner's
 		// report and the commit.
 		TopicAdmin topics = queue.cluster().topics();
 		if (!topics.state(partition.topic()).partitions().contains(partition)) {
-			return noSuchRecord(command, "There is no partition " + partition + ".");
+			throw noSuchRecord(command, "There is no partition " + partition + ".");
 		}
 		long end = topics.offsets(List.of(partition), OffsetSpec.latest()).getOrDefault(partition, 0L);
 		if (command.offset() >= end) {
-			return noSuchRecord(command,
+			throw noSuchRecord(command,
 					"It does not exist yet; the next record of the partition gets offset " + end + ".");
 		}
 		Group.Owned owner = this.groupCommands.reports().of(queue).partitions().get(partition.toString());
@@ -397,18 +388,19 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 		// commit.
 		if (owner != null && owner.report().isFresh() && owner.status().next() > owner.status().committed()
 				&& !owner.status().isPolled(command.offset())) {
-			return noSuchRecord(command, "It was not read yet.");
+			throw noSuchRecord(command, "It was not read yet.");
 		}
 		if (owner != null && owner.report().isFresh()
 				&& owner.status()
 					.records()
 					.stream()
 					.anyMatch((record) -> record.offset() == command.offset() && record.waitsBehindDeferred())) {
-			return awaitsItsTurn(command);
+			throw awaitsItsTurn(command);
 		}
 		OffsetAndMetadata commit = queue.cluster().groups().commits(queue.group()).get(partition);
-		return (commit != null && command.offset() < commit.offset())
-				? noSuchRecord(command, "It is finished or has left this partition." + MOVED_HINT) : null;
+		if (commit != null && command.offset() < commit.offset()) {
+			throw noSuchRecord(command, "It is finished or has left this partition." + MOVED_HINT);
+		}
 	}
 
 	/** Whether a call for the record holds its key, even if the record has ended. */
@@ -424,20 +416,20 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 					.anyMatch((call) -> call.position().equals(command.target())));
 	}
 
-	static Problem noDeadLetters(Queue queue, String hint) {
-		return Problem.of("queue/no-dead-letters", "No dead-letter topic", 409,
+	static ProblemException noDeadLetters(Queue queue, String hint) {
+		return new ProblemException("queue/no-dead-letters", "No dead-letter topic", 409,
 				"Queue '" + queue.id() + "' writes no dead letters.", hint);
 	}
 
-	private static Problem awaitsItsTurn(Command command) {
-		return Problem.of("queue/no-such-record", "No such record", 404,
+	private static ProblemException awaitsItsTurn(Command command) {
+		return new ProblemException("queue/no-such-record", "No such record", 404,
 				"Record " + command.target()
 						+ " is finished, was not read yet, or waits behind the first record of its key.",
 				"If the backlog of a key waits in Kafka, only its first record can be skipped, retried or dead-lettered. For all of them, use the action skip-key or dead-letter-key.");
 	}
 
-	private static Problem noSuchRecord(Command command, String hint) {
-		return Problem.of("queue/no-such-record", "No such record", 404,
+	private static ProblemException noSuchRecord(Command command, String hint) {
+		return new ProblemException("queue/no-such-record", "No such record", 404,
 				"No record " + command.target() + " is waiting or running.", hint);
 	}
 

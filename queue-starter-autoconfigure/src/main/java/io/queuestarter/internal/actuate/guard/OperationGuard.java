@@ -20,6 +20,7 @@ import org.springframework.boot.actuate.endpoint.web.WebServerNamespace;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.internal.actuate.answer.Problem;
+import io.queuestarter.internal.actuate.answer.ProblemException;
 import io.queuestarter.internal.base.cluster.UnreadableException;
 import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.internal.control.browse.search.InvalidParameterException;
@@ -115,6 +116,9 @@ public final class OperationGuard implements OperationInvokerAdvisor {
 			try {
 				USER.set(context.resolveArgument(SecurityContext.class));
 				return this.invoker.invoke(context);
+			}
+			catch (ProblemException ex) {
+				return ex.getProblem().response();
 			}
 			catch (InvalidParameterException ex) {
 				return Problem.invalidParameter(ex.getParameter(), ex.getValue(), ex.getAllowed()).response();

@@ -9,7 +9,7 @@ import org.springframework.boot.actuate.endpoint.SecurityContext;
 import org.springframework.util.StringUtils;
 
 import io.queuestarter.QueuePayloadMask;
-import io.queuestarter.internal.actuate.answer.Problem;
+import io.queuestarter.internal.actuate.answer.ProblemException;
 import io.queuestarter.internal.actuate.content.ContentView;
 import io.queuestarter.internal.control.browse.search.ContentReader;
 import io.queuestarter.internal.engine.queue.Queue;
@@ -40,20 +40,18 @@ public record PayloadAccess(Predicate<SecurityContext> viewers, Predicate<Securi
 
 	/**
 	 * Refuses search conditions on content that the user may not see, because the matches
-	 * would reveal it. A header's name without a value is always allowed. Returns null if
-	 * all conditions are allowed.
+	 * would reveal it. A header's name without a value is always allowed.
 	 */
-	public @Nullable Problem refusal(@Nullable SecurityContext user, Map<String, String> conditions) {
+	public void requireAllowed(@Nullable SecurityContext user, Map<String, String> conditions) {
 		boolean revealing = (StringUtils.hasText(conditions.get("key")) && !maySearchKeys(user))
 				|| StringUtils.hasText(conditions.get("contains"))
 				|| conditions.getOrDefault("header", "").contains("=");
-		if (!revealing || isShownTo(user)) {
-			return null;
+		if (revealing && !isShownTo(user)) {
+			throw new ProblemException("queue/payloads-hidden", "Payloads are hidden", 403,
+					"You may not see keys, headers and payloads, so you cannot search them by "
+							+ (maySearchKeys(user) ? "" : "'key', ") + "'header' or 'contains'.",
+					"See kafka-queue.dlq.show-payloads and kafka-queue.dlq.key-lookup, and the roles for each. A header's name alone is allowed, such as header=tenant.");
 		}
-		return Problem.of("queue/payloads-hidden", "Payloads are hidden", 403,
-				"You may not see keys, headers and payloads, so you cannot search them by "
-						+ (maySearchKeys(user) ? "" : "'key', ") + "'header' or 'contains'.",
-				"See kafka-queue.dlq.show-payloads and kafka-queue.dlq.key-lookup, and the roles for each. A header's name alone is allowed, such as header=tenant.");
 	}
 
 }
