@@ -29,12 +29,15 @@ import org.springframework.util.StringUtils;
 import tools.jackson.databind.JsonNode;
 
 import io.queuestarter.internal.actuate.answer.LastPage;
+import io.queuestarter.internal.actuate.answer.LetterRenderer;
 import io.queuestarter.internal.actuate.answer.SearchProgress;
 import io.queuestarter.internal.actuate.command.GroupCommands;
 import io.queuestarter.internal.actuate.command.KeyActions;
+import io.queuestarter.internal.actuate.command.QueueAudit;
 import io.queuestarter.internal.actuate.command.QueueCommands;
 import io.queuestarter.internal.actuate.content.ContentView;
 import io.queuestarter.internal.actuate.content.Excerpt;
+import io.queuestarter.internal.actuate.content.GroupContents;
 import io.queuestarter.internal.actuate.content.ShownRecord;
 import io.queuestarter.internal.actuate.guard.JobFilterMask;
 import io.queuestarter.internal.actuate.guard.PayloadAccess;
@@ -57,8 +60,9 @@ class EndpointFieldsTests {
 
 	/** The public records of these packages that no endpoint returns. */
 	private static final List<Class<?>> NEVER_ANSWERED = List.of(ContentView.class, Excerpt.class, GroupCommands.class,
-			JobFilterMask.class, KeyActions.class, LastPage.class, PayloadAccess.class, QueueCommands.class,
-			QueueCommands.Request.class, RequestPathFilter.class, SearchProgress.class, ShownRecord.class);
+			GroupContents.class, JobFilterMask.class, KeyActions.class, LastPage.class, LetterRenderer.class,
+			PayloadAccess.class, QueueAudit.class, QueueCommands.class, QueueCommands.Request.class,
+			RequestPathFilter.class, SearchProgress.class, ShownRecord.class);
 
 	private final OpenApi api = new OpenApi();
 

@@ -30,8 +30,11 @@ import io.queuestarter.internal.view.search.RecordOutcome;
 /**
  * Renders dead letters for one user. It hides, masks and truncates their content. <em>Not
  * thread-safe.</em>
+ *
+ * @param contents hides and masks what the user may not see
+ * @param rules determine the lane of a record
  */
-public final class LetterRenderer implements LetterView<LetterDetail> {
+public record LetterRenderer(ContentView contents, ContextRules rules) implements LetterView<LetterDetail> {
 
 	/**
 	 * The headers in which this library and Spring record a letter's origin and failure.
@@ -59,20 +62,6 @@ public final class LetterRenderer implements LetterView<LetterDetail> {
 	/** Finds the trace id in a W3C {@code traceparent} header. */
 	private static final Pattern TRACE = Pattern.compile("[0-9a-f]{2}-([0-9a-f]{32})-.*");
 
-	private final ContentView contents;
-
-	private final ContextRules rules;
-
-	/**
-	 * Creates a renderer.
-	 * @param contents hides and masks what the user may not see
-	 * @param rules determine the lane of a record
-	 */
-	public LetterRenderer(ContentView contents, ContextRules rules) {
-		this.contents = contents;
-		this.rules = rules;
-	}
-
 	@Override
 	public LetterDetail of(DeadLetter letter, boolean resolved) {
 		return of(letter, resolved, null);
@@ -80,11 +69,12 @@ public final class LetterRenderer implements LetterView<LetterDetail> {
 
 	public LetterDetail of(DeadLetter letter, boolean resolved, @Nullable RecordOutcome outcome) {
 		ConsumerRecord<byte[], byte[]> record = letter.record();
-		List<Excerpt> parts = new ArrayList<>();
+
 		ShownRecord shown = ShownRecord.of(record, this.contents);
-		Excerpt key = keep(parts, shown.key());
-		Excerpt payload = keep(parts, shown.payload());
-		Excerpt message = keep(parts, message(letter.message()));
+		Excerpt key = shown.key();
+		Excerpt payload = shown.payload();
+		Excerpt message = message(letter.message());
+		List<Excerpt> parts = new ArrayList<>(List.of(key, payload, message));
 		List<HeaderDetail> headers = new ArrayList<>();
 		int remainingLength = HEADERS_LENGTH_FACTOR * this.contents.maxLength();
 		int omitted = 0;
@@ -94,7 +84,8 @@ public final class LetterRenderer implements LetterView<LetterDetail> {
 				omitted++;
 				continue;
 			}
-			Excerpt value = keep(parts, header(header.key(), header.value()));
+			Excerpt value = header(header.key(), header.value());
+			parts.add(value);
 			remainingLength -= value.length();
 			headers.add(new HeaderDetail(header.key(), value.text(), value.encoding(),
 					HISTORY_HEADER.matcher(header.key()).matches()));
@@ -144,11 +135,6 @@ public final class LetterRenderer implements LetterView<LetterDetail> {
 
 	private @Nullable String maskedAsStackTrace(String text) {
 		return this.contents.untruncated().of("header:" + KafkaHeaders.DLT_EXCEPTION_STACKTRACE, text).text();
-	}
-
-	private static Excerpt keep(List<Excerpt> parts, Excerpt part) {
-		parts.add(part);
-		return part;
 	}
 
 	private static @Nullable Thrown thrown(DeadLetter letter, Excerpt message) {

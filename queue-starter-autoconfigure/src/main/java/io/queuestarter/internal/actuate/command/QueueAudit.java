@@ -31,18 +31,10 @@ import io.queuestarter.internal.control.jobs.model.JobView;
  * <li>Commands for a key: {@code QUEUE_KEY_SKIPPED}, {@code QUEUE_KEY_DEAD_LETTERED} and
  * {@code QUEUE_KEY_CANCELLED}.</li>
  * </ul>
+ *
+ * @param publisher publishes the events
  */
-public final class QueueAudit implements JobListener {
-
-	private final ApplicationEventPublisher publisher;
-
-	/**
-	 * Creates an audit trail.
-	 * @param publisher publishes the events
-	 */
-	public QueueAudit(ApplicationEventPublisher publisher) {
-		this.publisher = publisher;
-	}
+public record QueueAudit(ApplicationEventPublisher publisher) implements JobListener {
 
 	@Override
 	public void started(JobView job, JobRequest request) {

@@ -22,28 +22,16 @@ import io.queuestarter.internal.view.report.verdict.KeyVerdict;
  * The keys, payloads and exception messages of a queue's unfinished records on all
  * instances, as one user may see them. Reports name only offsets, so records are read
  * from their topics. What cannot be read in time is left out. <em>For one request.</em>
+ *
+ * @param view what the user may see
  */
-public final class GroupContents implements KeyVerdict.Contents {
+public record GroupContents(Queue queue, Group group, ContentView view, RecordLookup lookup,
+		Deadline deadline) implements KeyVerdict.Contents {
 
 	private static final int MAX_LENGTH_IN_VERDICT = 120;
 
-	private final Queue queue;
-
-	private final Group group;
-
-	private final ContentView contents;
-
-	private final RecordLookup lookup;
-
-	private final Deadline deadline;
-
-	public GroupContents(Queue queue, Group group, ContentView contents, RecordLookup lookup, Deadline deadline) {
-		this.queue = queue;
-		this.group = group;
-		this.contents = contents;
-		this.lookup = lookup;
-		this.deadline = deadline;
-		contents.reader().leaveOut(this::mayKillProcess);
+	public GroupContents {
+		view.reader().leaveOut(this::mayKillProcess);
 	}
 
 	/**
@@ -58,14 +46,6 @@ public final class GroupContents implements KeyVerdict.Contents {
 				|| owner.report().status().waiting().containsKey(WaitReason.SUSPECT);
 	}
 
-	public Group group() {
-		return this.group;
-	}
-
-	public ContentView view() {
-		return this.contents;
-	}
-
 	/**
 	 * Returns null if the user may not see the record, or it cannot be read.
 	 * @param partition its name, such as {@code trips-0}
@@ -74,7 +54,7 @@ public final class GroupContents implements KeyVerdict.Contents {
 	 */
 	public @Nullable ConsumerRecord<byte[], byte[]> record(String partition, long offset) {
 		TopicPartition id = Command.partitionOf(partition);
-		if (id == null || offset < 0 || !this.contents.shown()) {
+		if (id == null || offset < 0 || !this.view.shown()) {
 			return null;
 		}
 		OpenRecords open = this.queue.recordsOf(id);
@@ -90,8 +70,8 @@ public final class GroupContents implements KeyVerdict.Contents {
 	 */
 	public Excerpt key(KeyStatus key) {
 		ConsumerRecord<byte[], byte[]> record = sampleOf(key);
-		return (record != null) ? ShownRecord.keyOf(record, this.contents)
-				: this.contents.shown() ? Excerpt.NOTHING : Excerpt.HIDDEN;
+		return (record != null) ? ShownRecord.keyOf(record, this.view)
+				: this.view.shown() ? Excerpt.NOTHING : Excerpt.HIDDEN;
 	}
 
 	@Override
@@ -117,7 +97,7 @@ public final class GroupContents implements KeyVerdict.Contents {
 	}
 
 	public Excerpt message(@Nullable ErrorMessage message) {
-		return (message != null) ? this.contents.of(message) : Excerpt.NOTHING;
+		return (message != null) ? this.view.of(message) : Excerpt.NOTHING;
 	}
 
 	@Override
@@ -128,7 +108,7 @@ public final class GroupContents implements KeyVerdict.Contents {
 	@Override
 	public @Nullable String keyOf(Group.Owned partition, long offset) {
 		ConsumerRecord<byte[], byte[]> record = record(partition.status().name(), offset);
-		return (record != null) ? inVerdict(ShownRecord.keyOf(record, this.contents)) : null;
+		return (record != null) ? inVerdict(ShownRecord.keyOf(record, this.view)) : null;
 	}
 
 	@Override
