@@ -86,8 +86,7 @@ final class RecordWaits {
 	private static boolean isOf(Delivery delivery, TopicPartition partition, long offset) {
 		ConsumerRecord<byte[], byte[]> record = delivery.record();
 		Origin origin = (record != null) ? delivery.range().role().copiedFrom(record) : null;
-		return (origin != null)
-				? origin.offset() == offset && partition.equals(new TopicPartition(origin.topic(), origin.partition()))
+		return (origin != null) ? origin.offset() == offset && partition.equals(origin.topicPartition())
 				: delivery.offset() == offset && partition.equals(delivery.range().partition());
 	}
 

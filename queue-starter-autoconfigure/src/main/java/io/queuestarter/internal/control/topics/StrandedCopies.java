@@ -285,8 +285,8 @@ final class StrandedCopies {
 					return false;
 				}
 				// Commits also look like resets on a mirror, or without leader epochs.
-				return copy.leaderEpoch().isPresent() && !origin.isFromOtherTopicThan(sourceId) && origin
-					.offset() < known.getOrDefault(new TopicPartition(origin.topic(), origin.partition()), 0L);
+				return copy.leaderEpoch().isPresent() && !origin.isFromOtherTopicThan(sourceId)
+						&& origin.offset() < known.getOrDefault(origin.topicPartition(), 0L);
 			}).ifPresent((count) -> found.add(finding(Finding.Kind.SOURCE_RESET, writer, count
 					+ " moved records still run, although the offsets of their source were reset. "
 					+ "Each instance counts those of its own partitions. Act only if you meant to drop them: stop all instances, and run this command, which also drops newer records in this topic.\n"

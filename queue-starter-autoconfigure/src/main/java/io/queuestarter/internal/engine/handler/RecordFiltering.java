@@ -26,6 +26,7 @@ import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
+import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
 
 /**
@@ -164,11 +165,11 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 		Map<String, ConsumerRecord<Object, Object>> replacements = new HashMap<>();
 		passed.stream()
 			.filter((record) -> !notYetAccepted.containsValue(record))
-			.forEach((record) -> replacements.put(positionOf(record), record));
+			.forEach((record) -> replacements.put(Origin.positionOf(record), record));
 		List<Attempt> dropped = new ArrayList<>();
 		notYetAccepted.forEach((attempt, record) -> {
 			ConsumerRecord<Object, Object> kept = passed.contains(record) ? record
-					: replacements.get(positionOf(record));
+					: replacements.get(Origin.positionOf(record));
 			if (kept != null) {
 				records.put(attempt, kept);
 				markPassed(attempt.delivery());
@@ -179,10 +180,6 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 		});
 		// This comes last, because a timeout can interrupt it.
 		dropped.stream().filter((attempt) -> !this.passes.overruleDrop(attempt)).forEach(records::remove);
-	}
-
-	private static String positionOf(ConsumerRecord<?, ?> record) {
-		return record.topic() + "-" + record.partition() + "@" + record.offset();
 	}
 
 	private @Nullable ConsumerRecord<Object, Object> intercept(ConsumerRecord<Object, Object> record, Attempt attempt) {

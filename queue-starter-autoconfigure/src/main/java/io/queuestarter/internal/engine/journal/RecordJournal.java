@@ -83,15 +83,14 @@ public final class RecordJournal {
 	/** Notes what a job has done with the dead letter of a record. */
 	public void addJobEvent(ConsumerRecord<?, ?> letter, RecordEvent.Kind kind, OperatorAction action) {
 		Origin origin = Origin.ofCopy(letter);
-		add(new JournalBlock.Key(new TopicPartition(origin.topic(), origin.partition()), origin.topicId(),
-				startOf(origin.offset()), 0, "", kind, null, action, true), origin.offset(), origin.timestamp());
+		add(new JournalBlock.Key(origin.topicPartition(), origin.topicId(), startOf(origin.offset()), 0, "", kind, null,
+				action, true), origin.offset(), origin.timestamp());
 	}
 
 	private void add(Delivery delivery, RecordEvent.Kind kind, @Nullable String cause,
 			@Nullable OperatorAction action) {
 		Origin copied = delivery.copiedFrom();
-		TopicPartition source = (copied != null) ? new TopicPartition(copied.topic(), copied.partition())
-				: delivery.source();
+		TopicPartition source = (copied != null) ? copied.topicPartition() : delivery.source();
 		long offset = delivery.sourceOffset();
 		String topicId = (copied != null) ? copied.topicId() : delivery.range().ranges().topicId();
 		add(new JournalBlock.Key(source, topicId, startOf(offset), System.identityHashCode(delivery.range().ranges()),

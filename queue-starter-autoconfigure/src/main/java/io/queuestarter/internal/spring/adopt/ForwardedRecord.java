@@ -42,7 +42,7 @@ record ForwardedRecord(String name, List<String> ids, String unfinishedId) imple
 	static ForwardedRecord takeFrom(ConsumerRecord<?, ?> record, String group) {
 		Matcher text = TEXT.matcher(StoredHeaders.text(record.headers(), HEADER));
 		record.headers().remove(HEADER);
-		String name = record.topic() + "-" + record.partition() + "@" + record.offset();
+		String name = Origin.positionOf(record);
 		if (text.matches() && text.group(3).equals(group)) {
 			return new ForwardedRecord(name, List.of(text.group(2).split(",")), text.group(1));
 		}

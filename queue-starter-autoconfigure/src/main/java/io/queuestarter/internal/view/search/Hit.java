@@ -47,8 +47,8 @@ public record Hit(String foundAt, Origin origin, boolean isFromOtherTopic, Strin
 				? SingletonSupplier.of(toExcerpts.apply(record))::obtain : () -> toExcerpts.apply(record);
 		Origin origin = Objects.requireNonNullElseGet(role.copiedFrom(record),
 				() -> Origin.at(record).withTopicId(topicId));
-		return new Hit(positionOf(record), origin, origin.isFromOtherTopicThan(topicId), idOf(record, role, queue),
-				status, excerpts);
+		return new Hit(Origin.positionOf(record), origin, origin.isFromOtherTopicThan(topicId),
+				idOf(record, role, queue), status, excerpts);
 	}
 
 	/** Its origin, such as {@code trips-0@1042}. */
@@ -67,10 +67,6 @@ public record Hit(String foundAt, Origin origin, boolean isFromOtherTopic, Strin
 	/** The record's timestamp in its source topic. */
 	public Instant timestamp() {
 		return Instant.ofEpochMilli(this.origin.timestamp());
-	}
-
-	static String positionOf(ConsumerRecord<?, ?> record) {
-		return record.topic() + "-" + record.partition() + "@" + record.offset();
 	}
 
 	static String idOf(ConsumerRecord<byte[], byte[]> record, TopicRole role, Queue queue) {

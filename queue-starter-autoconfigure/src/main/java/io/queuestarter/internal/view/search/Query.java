@@ -15,6 +15,7 @@ import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.browse.search.InvalidParameterException;
 import io.queuestarter.internal.control.browse.search.LetterFilter;
 import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.queue.Queue;
@@ -73,7 +74,7 @@ public record Query(LetterFilter content, @Nullable String id, boolean isSchedul
 	boolean matches(DeadLetter record, TopicRole role, Queue queue) {
 		return this.content.matches(record) && (!this.isScheduled || isNotDue(role.original(record.record()), queue))
 				&& (this.id == null || this.id.equalsIgnoreCase(hasIdentity() ? Hit.idOf(record.record(), role, queue)
-						: Hit.positionOf(role.original(record.record()))));
+						: Origin.positionOf(role.original(record.record()))));
 	}
 
 	private static boolean isNotDue(ConsumerRecord<?, ?> original, Queue queue) {

@@ -284,7 +284,7 @@ public final class RecordSearch {
 			add(hit(record, role, status), !isSource);
 		}
 		else if (isSource && !this.query.isForWaiting()
-				&& !this.cursor.copies.contains(Hit.positionOf(record.record()).hashCode())) {
+				&& !this.cursor.copies.contains(Origin.positionOf(record.record()).hashCode())) {
 			boolean isSure = this.gaps.isEmpty() && this.cursor.copies.size() < SearchCursor.MAX_COPIES
 					&& !this.cursor.copies.contains(possibleCopyHash(record.record()));
 			add(hit(record, role, RecordStatus.of(isSure ? State.PROCESSED : State.SETTLED)), false);
@@ -307,7 +307,7 @@ public final class RecordSearch {
 	private void visitLetter(DeadLetter letter, boolean isResolved) {
 		TopicRole role = TopicRole.merge(Objects.requireNonNullElse(letter.originTopic(), letter.partition().topic()));
 		if (ContentReader.isDangerous(letter)) {
-			this.cursor.addDangerous(Hit.positionOf(role.original(letter.record())),
+			this.cursor.addDangerous(Origin.positionOf(role.original(letter.record())),
 					DeadLetterReason.CRASH.tag().equals(letter.reason()));
 		}
 		if (this.query.matches(letter, role, this.queue)) {
@@ -326,7 +326,7 @@ public final class RecordSearch {
 	 * original matches. The hash is inverted to differ from the entry of a found copy.
 	 */
 	private static int possibleCopyHash(ConsumerRecord<?, ?> original) {
-		return ~Hit.positionOf(original).hashCode();
+		return ~Origin.positionOf(original).hashCode();
 	}
 
 	/**
@@ -334,7 +334,7 @@ public final class RecordSearch {
 	 * blocked its deserializer.
 	 */
 	private boolean isDangerous(ConsumerRecord<byte[], byte[]> record) {
-		if (this.cursor.dangerous.contains(Hit.positionOf(record).hashCode())) {
+		if (this.cursor.dangerous.contains(Origin.positionOf(record).hashCode())) {
 			return true;
 		}
 		RecordStatus status = this.topicIds.containsKey(record.topic())

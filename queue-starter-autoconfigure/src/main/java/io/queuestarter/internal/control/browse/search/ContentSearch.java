@@ -12,10 +12,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.control.browse.scan.DeadLetter;
+import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.handler.decode.DecodedText;
 import io.queuestarter.internal.engine.handler.decode.StoredText;
 
@@ -95,7 +95,7 @@ public final class ContentSearch {
 			// The letter has matched even if decoding failed, so decoding it later
 			// cannot add a match.
 			if (matches) {
-				this.undecoded.remove(positionOf(letter.record()));
+				this.undecoded.remove(Origin.positionOf(letter.record()));
 			}
 			return matches;
 		};
@@ -120,7 +120,7 @@ public final class ContentSearch {
 		DecodedText.Cause problem = decoded.problem();
 		if ((problem == DecodedText.Cause.FAILED || problem == DecodedText.Cause.TOO_SLOW)
 				&& this.undecoded.size() <= MAX_UNDECODED) {
-			this.undecoded.add(positionOf(letter.record()));
+			this.undecoded.add(Origin.positionOf(letter.record()));
 		}
 		if (decoded.text() != null || (!decoded.isLeftOut() && StoredText.isText(content))) {
 			if (problem != null) {
@@ -132,10 +132,6 @@ public final class ContentSearch {
 				: "they are binary, and the queue's deserializer does not decode them") + ".");
 		this.skipped.merge(NOT_COMPARED, 1L, Long::sum);
 		return false;
-	}
-
-	private static String positionOf(ConsumerRecord<?, ?> record) {
-		return record.topic() + "-" + record.partition() + "@" + record.offset();
 	}
 
 	/**
@@ -153,7 +149,7 @@ public final class ContentSearch {
 	 */
 	public void leaveUndecoded(Collection<String> positions) {
 		Set<String> leftOut = new HashSet<>(positions);
-		Objects.requireNonNull(this.reader).leaveOut((record) -> leftOut.contains(positionOf(record)));
+		Objects.requireNonNull(this.reader).leaveOut((record) -> leftOut.contains(Origin.positionOf(record)));
 	}
 
 	/** Why records were not compared, in sentences. */

@@ -11,6 +11,7 @@ import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.copies.DeadLetterHeaders;
+import io.queuestarter.internal.engine.delivery.headers.Origin;
 
 /**
  * Changes to a dead letter for a replay. The original stays unchanged in its topic.
@@ -52,8 +53,7 @@ public record Edit(byte @Nullable [] value, Map<String, @Nullable String> header
 			changed.remove(DeadLetterHeaders.DROPPED_BYTES);
 		}
 		changed.remove(EDITED_FROM);
-		changed.add(EDITED_FROM,
-				(letter.topic() + "-" + letter.partition() + "@" + letter.offset()).getBytes(StandardCharsets.UTF_8));
+		changed.add(EDITED_FROM, Origin.positionOf(letter).getBytes(StandardCharsets.UTF_8));
 		byte[] newValue = (this.value != null) ? this.value : letter.value();
 		return new ConsumerRecord<>(letter.topic(), letter.partition(), letter.offset(), letter.timestamp(),
 				letter.timestampType(), letter.serializedKeySize(), (newValue != null) ? newValue.length : -1,

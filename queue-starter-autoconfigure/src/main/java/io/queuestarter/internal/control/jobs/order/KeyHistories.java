@@ -91,10 +91,6 @@ final class KeyHistories {
 		return progress != null && (offset < progress.watermark() || progress.above().settled().contains(offset));
 	}
 
-	static TopicPartition partitionOf(Origin origin) {
-		return new TopicPartition(origin.topic(), origin.partition());
-	}
-
 	void setProgress(Map<TopicPartition, Progress> progress) {
 		this.progress = progress;
 	}
@@ -156,7 +152,7 @@ final class KeyHistories {
 		}
 		else {
 			add(new Seen(keyed, Run.of(Origin.at(record), Provenance.of(record, false).merges()),
-					partitionOf(Origin.at(record)), record.offset(), record.timestamp(), false,
+					Origin.at(record).topicPartition(), record.offset(), record.timestamp(), false,
 					!Schedule.hasHeader(record),
 					this.queue.settings().followsSchedules() ? Schedule.dueMillis(record, this.queue.time()) : 0));
 		}

@@ -201,7 +201,7 @@ public final class LaterRecords {
 		Map<TopicPartition, Long> originals = new HashMap<>();
 		for (KeyedLetter letter : this.letters) {
 			Origin version = letter.version();
-			TopicPartition partition = KeyHistories.partitionOf(version);
+			TopicPartition partition = version.topicPartition();
 			LogSpan span = spans.get(partition);
 			if (span == null || !span.contains(version.offset()) || version
 				.isFromOtherTopicThan(Origin.shortId(Objects.requireNonNull(topics.get(version.topic())).identity()))) {
@@ -268,7 +268,7 @@ public final class LaterRecords {
 	/** Whether a letter that was added is superseded, by what has been read. */
 	public boolean isSuperseded(KeyedLetter letter) {
 		return this.gone.contains(letter) || this.histories.hasLaterFinished(letter)
-				|| (this.sources.position(KeyHistories.partitionOf(letter.version())) > letter.version().offset()
+				|| (this.sources.position(letter.version().topicPartition()) > letter.version().offset()
 						&& this.unseen.contains(originalOf(letter))
 						&& !(letter.isTombstone() && this.deletedKeys.contains(letter.digest())));
 	}
@@ -279,7 +279,7 @@ public final class LaterRecords {
 	 */
 	public MergeTicket ticketFor(DeadLetter letter, KeyedLetter keyed, String job) {
 		Origin copied = Origin.ofCopy(letter.record());
-		TopicPartition source = KeyHistories.partitionOf(copied);
+		TopicPartition source = copied.topicPartition();
 		TopicPartition side = sideOf(this.queue, copied);
 		long sideFrom = (side != null) ? Math.min(this.copies.position(side), this.histories.firstOpen(keyed, side))
 				: 0;

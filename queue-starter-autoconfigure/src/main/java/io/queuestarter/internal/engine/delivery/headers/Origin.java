@@ -5,6 +5,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.support.KafkaHeaders;
@@ -52,6 +53,10 @@ public record Origin(String topic, int partition, long offset, long timestamp, S
 				: Integer.toString(Math.floorMod(identity.hashCode(), SHORT_IDS), Character.MAX_RADIX);
 	}
 
+	public TopicPartition topicPartition() {
+		return new TopicPartition(this.topic, this.partition);
+	}
+
 	public Origin withTopicId(String id) {
 		return new Origin(this.topic, this.partition, this.offset, this.timestamp, id);
 	}
@@ -77,6 +82,11 @@ public record Origin(String topic, int partition, long offset, long timestamp, S
 	/** The record's own position, whatever its headers say. */
 	public static Origin at(ConsumerRecord<?, ?> record) {
 		return new Origin(record.topic(), record.partition(), record.offset(), record.timestamp());
+	}
+
+	/** A record's own position as text, such as {@code trips-0@1042}. */
+	public static String positionOf(ConsumerRecord<?, ?> record) {
+		return record.topic() + "-" + record.partition() + "@" + record.offset();
 	}
 
 	/**
