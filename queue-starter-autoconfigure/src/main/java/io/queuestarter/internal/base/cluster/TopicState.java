@@ -1,5 +1,7 @@
 package io.queuestarter.internal.base.cluster;
 
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
@@ -28,6 +30,10 @@ public record TopicState(String name, @Nullable TopicDescription description, bo
 	 * Maximum length of a topic name.
 	 */
 	public static final int MAX_NAME_LENGTH = 249;
+
+	/** Sorts partitions by the name of their topic, and then by their number. */
+	public static final Comparator<TopicPartition> PARTITION_ORDER = Comparator.comparing(TopicPartition::topic)
+		.thenComparingInt(TopicPartition::partition);
 
 	static TopicState of(TopicDescription topic) {
 		// Some clusters do not list the allowed operations. Then assume all, because
@@ -114,6 +120,14 @@ public record TopicState(String name, @Nullable TopicDescription description, bo
 	public List<TopicPartition> partitions() {
 		return partitionInfos().stream()
 			.map((partition) -> new TopicPartition(this.name, partition.partition()))
+			.toList();
+	}
+
+	/** The partitions of those topics that exist and are not denied. */
+	public static List<TopicPartition> visiblePartitionsOf(Collection<TopicState> topics) {
+		return topics.stream()
+			.filter((topic) -> !topic.isDenied)
+			.flatMap((topic) -> topic.partitions().stream())
 			.toList();
 	}
 

@@ -3,7 +3,6 @@ package io.queuestarter.internal.control.jobs;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -90,7 +89,7 @@ public final class LetterCleanup {
 		List<TopicPartition> partitions = letters.partitions()
 			.keySet()
 			.stream()
-			.sorted(Comparator.comparing(TopicPartition::topic).thenComparingInt(TopicPartition::partition))
+			.sorted(TopicState.PARTITION_ORDER)
 			.toList();
 		for (TopicPartition partition : partitions) {
 			try {

@@ -53,7 +53,7 @@ final class EmptyTopics {
 	private Set<String> findEmpty(List<String> names) {
 		TopicAdmin admin = this.cluster.topics().withDenialBackoff();
 		List<TopicState> topics = admin.readable(names);
-		List<TopicPartition> partitions = topics.stream().flatMap((topic) -> topic.partitions().stream()).toList();
+		List<TopicPartition> partitions = TopicState.visiblePartitionsOf(topics);
 		Map<TopicPartition, LogSpan> spans = admin.knownSpans(partitions, IsolationLevel.READ_UNCOMMITTED);
 		spans.values().removeIf((span) -> span.size() > 0);
 		return topics.stream()

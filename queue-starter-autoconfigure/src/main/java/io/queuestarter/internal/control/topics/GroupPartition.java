@@ -1,7 +1,6 @@
 package io.queuestarter.internal.control.topics;
 
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +15,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 
 /**
@@ -53,7 +53,7 @@ public record GroupPartition(String topic, int partition, @Nullable String reade
 			.collect(Collectors.toSet());
 		List<TopicPartition> partitions = new ArrayList<>(cluster.topics().partitions(topics));
 		partitions.removeIf((partition) -> !readers.containsKey(partition) && !commits.containsKey(partition));
-		partitions.sort(Comparator.comparing(TopicPartition::topic).thenComparing(TopicPartition::partition));
+		partitions.sort(TopicState.PARTITION_ORDER);
 		Map<TopicPartition, Long> ends = cluster.topics().offsets(partitions, OffsetSpec.latest());
 		return partitions.stream()
 			.map((partition) -> of(partition, readers.get(partition), commits.get(partition),

@@ -95,9 +95,8 @@ public final class LogBoundsReader {
 	private static Map<TopicPartition, LogBounds> readBounds(TopicAdmin topics, Set<TopicPartition> assigned) {
 		Collection<TopicState> states = topics.states(assigned.stream().map(TopicPartition::topic).toList()).values();
 		Map<String, Config> configs = topics.configs(states);
-		List<TopicPartition> partitions = states.stream()
-			.filter((topic) -> !topic.isDenied())
-			.flatMap((topic) -> topic.partitions().stream())
+		List<TopicPartition> partitions = TopicState.visiblePartitionsOf(states)
+			.stream()
 			.filter(assigned::contains)
 			.toList();
 		Map<TopicPartition, LogSpan> spans = topics.knownSpans(partitions, IsolationLevel.READ_UNCOMMITTED);

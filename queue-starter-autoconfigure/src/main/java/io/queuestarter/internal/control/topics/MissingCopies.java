@@ -229,8 +229,8 @@ final class MissingCopies {
 			.filter((state) -> topics.contains(state.name()) && !state.isDenied())
 			.toList();
 		Map<TopicPartition, Long> ends = admin.withTimeout(TIMEOUT)
-			.knownOffsets(visible.stream().flatMap((state) -> state.partitions().stream()).toList(),
-					OffsetSpec.latest(), IsolationLevel.READ_UNCOMMITTED);
+			.knownOffsets(TopicState.visiblePartitionsOf(visible), OffsetSpec.latest(),
+					IsolationLevel.READ_UNCOMMITTED);
 		return visible.stream()
 			.filter((state) -> ends.keySet().containsAll(state.partitions()))
 			.map((state) -> new Sighting(state.name(), state.identity(),

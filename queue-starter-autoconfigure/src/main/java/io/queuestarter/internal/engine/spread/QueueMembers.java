@@ -19,6 +19,7 @@ import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Subscription;
 import org.apache.kafka.common.Cluster;
 import org.apache.kafka.common.TopicPartition;
 
+import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
 
 /**
@@ -69,8 +70,7 @@ record QueueMembers(String queue, Set<String> topics, List<Member> members, Map<
 		Set<TopicPartition> free = this.topics.stream()
 			.flatMap((topic) -> cluster.partitionsForTopic(topic).stream())
 			.map((info) -> new TopicPartition(info.topic(), info.partition()))
-			.collect(Collectors.toCollection(() -> new TreeSet<>(
-					Comparator.comparing(TopicPartition::topic).thenComparingInt(TopicPartition::partition))));
+			.collect(Collectors.toCollection(() -> new TreeSet<>(TopicState.PARTITION_ORDER)));
 		int count = free.size();
 		List<Member> ranking = ranking(home(spread, count));
 		IntUnaryOperator quota = (rank) -> count / ranking.size() + ((rank < count % ranking.size()) ? 1 : 0);

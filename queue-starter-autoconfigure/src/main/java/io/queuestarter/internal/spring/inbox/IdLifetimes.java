@@ -78,12 +78,7 @@ public record IdLifetimes(Supplier<? extends Collection<Queue>> queues,
 		Map<String, TopicState> copies = admin.states(topics.stream().flatMap((own) -> own.copies.stream()).toList());
 		Map<String, Config> configs = admin.configs(sources.values());
 		Map<String, Instant> oldest = new HashMap<>();
-		admin
-			.firstTimestamps(copies.values()
-				.stream()
-				.filter((topic) -> !topic.isDenied())
-				.flatMap((topic) -> topic.partitions().stream())
-				.toList())
+		admin.firstTimestamps(TopicState.visiblePartitionsOf(copies.values()))
 			.forEach((partition, time) -> oldest.merge(partition.topic(), time,
 					(one, other) -> one.isBefore(other) ? one : other));
 		return topics.stream().map((own) -> own.withCopies(own.inSources(sources, configs), copies, oldest)).toList();

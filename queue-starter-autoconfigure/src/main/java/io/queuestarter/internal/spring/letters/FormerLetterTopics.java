@@ -18,6 +18,7 @@ import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.cluster.ClusterException;
 import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.base.cluster.TopicAdmin;
+import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.Scan;
@@ -100,10 +101,7 @@ final class FormerLetterTopics {
 	/** Returns whether it has seen all unread records. */
 	private boolean scan(List<String> topics, Map<TopicPartition, OffsetAndMetadata> commits) {
 		TopicAdmin admin = this.sourceQueue.cluster().topics().withDenialBackoff().withTimeout(TIMEOUT);
-		List<TopicPartition> partitions = admin.readable(topics)
-			.stream()
-			.flatMap((topic) -> topic.partitions().stream())
-			.toList();
+		List<TopicPartition> partitions = TopicState.visiblePartitionsOf(admin.readable(topics));
 		Map<TopicPartition, Long> ends = new HashMap<>();
 		admin.spans(partitions).forEach((partition, span) -> {
 			OffsetAndMetadata commit = commits.get(partition);

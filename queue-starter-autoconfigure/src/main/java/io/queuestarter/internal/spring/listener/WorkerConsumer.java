@@ -52,10 +52,8 @@ record WorkerConsumer(Queue queue, KnownPartitions partitions) implements Invoca
 		return queue.cluster()
 			.topics()
 			.withDenialBackoff()
-			.states(List.of(topic))
-			.values()
+			.partitions(List.of(topic))
 			.stream()
-			.flatMap((state) -> state.partitions().stream())
 			.map((partition) -> new PartitionInfo(topic, partition.partition(), null, new Node[0], new Node[0]))
 			.toList();
 	}

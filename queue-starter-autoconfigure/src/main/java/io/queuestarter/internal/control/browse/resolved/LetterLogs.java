@@ -69,11 +69,7 @@ public final class LetterLogs {
 		// Topic ids are read first. If a topic is created again meanwhile, its new id
 		// must not be paired with the old offsets.
 		this.topics = this.admin.states(sources.stream().flatMap((source) -> source.topics().stream()).toList());
-		List<TopicPartition> partitions = this.topics.values()
-			.stream()
-			.filter((topic) -> !topic.isDenied())
-			.flatMap((topic) -> topic.partitions().stream())
-			.toList();
+		List<TopicPartition> partitions = TopicState.visiblePartitionsOf(this.topics.values());
 		// Only half of the timeout, so that a partition without a leader leaves time for
 		// the others.
 		this.spans = this.admin.withTimeout(timeout.dividedBy(2)).knownSpans(partitions, access.isolation());

@@ -1,7 +1,6 @@
 package io.queuestarter.internal.control.browse.search;
 
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -14,6 +13,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 import org.apache.kafka.common.TopicPartition;
+
+import io.queuestarter.internal.base.cluster.TopicState;
 
 /**
  * The paging cursor of a search for dead letters: the offset in each partition at which
@@ -29,9 +30,6 @@ import org.apache.kafka.common.TopicPartition;
 public final class LetterCursor {
 
 	private static final Pattern PART = Pattern.compile("(?:([a-zA-Z0-9._-]{1,249})/)?([0-9]{1,9}):([0-9]{1,18})");
-
-	private static final Comparator<TopicPartition> ORDER = Comparator.comparing(TopicPartition::topic)
-		.thenComparing(TopicPartition::partition);
 
 	private static final String WINDOW_PREFIX = "~";
 
@@ -74,8 +72,8 @@ public final class LetterCursor {
 		// finished partitions before it are not read again.
 		Set<TopicPartition> later = plan.open().keySet();
 		later.removeAll(listed.keySet());
-		TopicPartition last = later.isEmpty() ? Collections.max(plan.positions().keySet(), ORDER)
-				: Collections.min(later, ORDER);
+		TopicPartition last = later.isEmpty() ? Collections.max(plan.positions().keySet(), TopicState.PARTITION_ORDER)
+				: Collections.min(later, TopicState.PARTITION_ORDER);
 		listed.put(last, plan.positions().getOrDefault(last, 0L));
 		return (all.length() <= MAX_LENGTH) ? all : WINDOW_PREFIX + write(listed);
 	}
@@ -86,9 +84,9 @@ public final class LetterCursor {
 	public static ToLongFunction<TopicPartition> starts(String text, Set<String> topics) {
 		boolean isWindow = text.startsWith(WINDOW_PREFIX);
 		Map<TopicPartition, Long> listed = read(text.substring(isWindow ? 1 : 0), topics);
-		TopicPartition last = Collections.max(listed.keySet(), ORDER);
+		TopicPartition last = Collections.max(listed.keySet(), TopicState.PARTITION_ORDER);
 		return (partition) -> listed.getOrDefault(partition,
-				(isWindow && ORDER.compare(partition, last) < 0) ? Long.MAX_VALUE : 0);
+				(isWindow && TopicState.PARTITION_ORDER.compare(partition, last) < 0) ? Long.MAX_VALUE : 0);
 	}
 
 	static String write(Map<TopicPartition, Long> positions) {
@@ -101,7 +99,7 @@ public final class LetterCursor {
 	}
 
 	private static Map<TopicPartition, Long> sorted(Map<TopicPartition, Long> positions) {
-		Map<TopicPartition, Long> sorted = new TreeMap<>(ORDER);
+		Map<TopicPartition, Long> sorted = new TreeMap<>(TopicState.PARTITION_ORDER);
 		sorted.putAll(positions);
 		return sorted;
 	}

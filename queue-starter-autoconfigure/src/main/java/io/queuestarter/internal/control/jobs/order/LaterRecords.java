@@ -257,12 +257,7 @@ public final class LaterRecords {
 	private static List<TopicPartition> sidePartitions(Queue queue, Set<String> sourceTopics) {
 		SideTopics side = queue.topics().sideTopics();
 		List<String> names = side.areConfigured() ? sourceTopics.stream().map(side::nameFor).toList() : List.of();
-		return queue.cluster()
-			.topics()
-			.readable(names)
-			.stream()
-			.flatMap((topic) -> topic.partitions().stream())
-			.toList();
+		return TopicState.visiblePartitionsOf(queue.cluster().topics().readable(names));
 	}
 
 	/** Whether a letter that was added is superseded, by what has been read. */
