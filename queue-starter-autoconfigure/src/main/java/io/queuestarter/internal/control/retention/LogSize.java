@@ -11,7 +11,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.QueueException;
@@ -20,6 +19,7 @@ import io.queuestarter.internal.base.cluster.TopicAdmin;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.Scan;
 import io.queuestarter.internal.control.retention.PartitionExpiry.Waiting;
+import io.queuestarter.internal.engine.delivery.range.RangeMemory;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
@@ -153,12 +153,7 @@ final class LogSize {
 	}
 
 	private static long sizeOf(ConsumerRecord<byte[], byte[]> record) {
-		long size = (long) BATCH_BYTES + Math.max(0, record.serializedKeySize())
-				+ Math.max(0, record.serializedValueSize());
-		for (Header header : record.headers()) {
-			size += 2L + header.key().length() + ((header.value() != null) ? header.value().length : 0);
-		}
-		return size;
+		return BATCH_BYTES + RangeMemory.bytesOf(record, 2);
 	}
 
 	private long total() {

@@ -7,11 +7,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 
-import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.common.header.Header;
-
 import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.browse.scan.LetterSource;
+import io.queuestarter.internal.engine.delivery.range.RangeMemory;
 
 /**
  * Counts the dead letters of one queue by exception and reason, and tracks their oldest
@@ -36,7 +34,7 @@ final class LetterStatistics {
 	private long others;
 
 	void add(DeadLetter letter, LetterSource source, Names names) {
-		this.sizes.accept(sizeOf(letter.record()));
+		this.sizes.accept(RangeMemory.bytesOf(letter.record(), 0));
 		if (source.owns(letter)) {
 			this.firstOffset = Math.min(this.firstOffset, letter.offset());
 			this.byException.merge(names.exceptions().of(letter.kind()), 1L, Long::sum);
@@ -47,14 +45,6 @@ final class LetterStatistics {
 		else if (!letter.isNote()) {
 			this.others++;
 		}
-	}
-
-	private static long sizeOf(ConsumerRecord<byte[], byte[]> record) {
-		long size = Math.max(record.serializedKeySize(), 0) + (long) Math.max(record.serializedValueSize(), 0);
-		for (Header header : record.headers()) {
-			size += header.key().length() + ((header.value() != null) ? header.value().length : 0);
-		}
-		return size;
 	}
 
 	/**

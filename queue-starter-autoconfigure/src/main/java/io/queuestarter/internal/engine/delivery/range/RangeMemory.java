@@ -105,13 +105,18 @@ public final class RangeMemory {
 	 * Bytes of memory that a record takes.
 	 */
 	public static int sizeOf(ConsumerRecord<byte[], byte[]> record) {
+		return (int) Math.min(bytesOf(record, HEADER_BYTES), Integer.MAX_VALUE);
+	}
+
+	/** Bytes of a record's key, value and headers, with an overhead for each header. */
+	public static long bytesOf(ConsumerRecord<byte[], byte[]> record, int headerOverhead) {
 		long size = Math.max(record.serializedKeySize(), 0) + (long) Math.max(record.serializedValueSize(), 0);
 		// toArray() is cheap for records without headers.
 		for (Header header : record.headers().toArray()) {
-			size += HEADER_BYTES + header.key().length();
+			size += headerOverhead + header.key().length();
 			size += (header.value() != null) ? header.value().length : 0;
 		}
-		return (int) Math.min(size, Integer.MAX_VALUE);
+		return size;
 	}
 
 }
