@@ -512,7 +512,7 @@ public final class Delivery extends DeliveryHistory {
 	 * acknowledgment is outstanding.
 	 */
 	public boolean awaitsResult() {
-		return this.state == DeliveryState.WAITING && waitedFor(WaitReason.RESULT);
+		return isParkedFor(WaitReason.RESULT);
 	}
 
 	/**
@@ -545,9 +545,13 @@ public final class Delivery extends DeliveryHistory {
 		};
 	}
 
+	public boolean isParkedFor(WaitReason reason) {
+		return this.state == DeliveryState.WAITING && waitedFor(reason);
+	}
+
 	/** Whether it waits in memory for its scheduled time. */
 	public boolean awaitsSchedule() {
-		return this.state == DeliveryState.WAITING && waitedFor(WaitReason.SCHEDULE);
+		return isParkedFor(WaitReason.SCHEDULE);
 	}
 
 	/** Whether it is an unfinished record of a backlog outside the ledger. */

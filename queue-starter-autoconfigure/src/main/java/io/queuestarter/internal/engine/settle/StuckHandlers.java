@@ -206,8 +206,7 @@ public final class StuckHandlers implements RecordHolder {
 			.filter(Cancelled::holdsKey)
 			.map((handler) -> handler.key)
 			.collect(Collectors.toSet());
-		this.parked.keySet()
-			.removeIf((delivery) -> delivery.state() != DeliveryState.WAITING || !delivery.waitedFor(WaitReason.CALL));
+		this.parked.keySet().removeIf((delivery) -> !delivery.isParkedFor(WaitReason.CALL));
 		List<Runnable> freed = new ArrayList<>();
 		for (Delivery delivery : List.copyOf(this.parked.keySet())) {
 			if (!held.contains(this.dispatcher.keyOf(delivery))) {

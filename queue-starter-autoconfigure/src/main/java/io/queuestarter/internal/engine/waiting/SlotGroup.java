@@ -106,12 +106,8 @@ final class SlotGroup {
 	private synchronized boolean isAboutToRun(Delivery delivery) {
 		TaskQueue<Delivery> queue = delivery.queue();
 		return this.admitted.containsKey(delivery) && delivery.attempt() == this.admitted.get(delivery)
-				&& (isParked(delivery)
+				&& (delivery.isParkedFor(this.reason)
 						|| (delivery.state() == DeliveryState.QUEUED && (queue == null || !queue.isPaused())));
-	}
-
-	private boolean isParked(Delivery delivery) {
-		return delivery.state() == DeliveryState.WAITING && delivery.waitedFor(this.reason);
 	}
 
 	/** Admits the records for which slots are free. The caller must dispatch them. */
@@ -120,7 +116,7 @@ final class SlotGroup {
 		int free = slots - usedSlots();
 		while (next.size() < free && waiting() > 0) {
 			Delivery delivery = nextDeque().remove();
-			if (isParked(delivery)) {
+			if (delivery.isParkedFor(this.reason)) {
 				this.admitted.put(delivery, delivery.attempt());
 				next.add(delivery);
 			}
@@ -151,7 +147,7 @@ final class SlotGroup {
 
 	/** Forgets the records that were moved or released while they waited. */
 	synchronized void forgetEnded() {
-		deques().forEach((deque) -> deque.removeIf((delivery) -> !isParked(delivery)));
+		deques().forEach((deque) -> deque.removeIf((delivery) -> !delivery.isParkedFor(this.reason)));
 	}
 
 	synchronized int waiting() {

@@ -104,7 +104,7 @@ public final class Suspects implements RecordHolder {
 	public @Nullable Delivery first(LongPredicate wanted) {
 		for (Iterator<Parked> all = this.parked.iterator(); all.hasNext();) {
 			Delivery delivery = all.next().delivery();
-			if (!isParked(delivery)) {
+			if (!delivery.isParkedFor(WaitReason.SUSPECT)) {
 				all.remove();
 			}
 			else if (wanted.test(delivery.offset())) {
@@ -136,23 +136,18 @@ public final class Suspects implements RecordHolder {
 	/** The parked suspects that have waited longest, up to a maximum number. */
 	public List<Delivery> oldest(int maxCount) {
 		return this.parked.stream()
-			.map(Parked::delivery)
-			.filter(Suspects::isParked)
+			.filter((suspect) -> suspect.delivery().isParkedFor(WaitReason.SUSPECT))
 			.limit(Math.max(0, maxCount))
 			.toList();
 	}
 
 	/** Counts the suspects that wait. */
 	public long waiting() {
-		return this.parked.stream().map(Parked::delivery).filter(Suspects::isParked).count();
-	}
-
-	private static boolean isParked(Delivery delivery) {
-		return delivery.state() == DeliveryState.WAITING && delivery.waitedFor(WaitReason.SUSPECT);
+		return this.parked.stream().filter((suspect) -> suspect.delivery().isParkedFor(WaitReason.SUSPECT)).count();
 	}
 
 	private void wake(Parked suspect) {
-		if (this.parked.remove(suspect) && isParked(suspect.delivery())) {
+		if (this.parked.remove(suspect) && suspect.delivery().isParkedFor(WaitReason.SUSPECT)) {
 			suspect.dispatch().accept(suspect.delivery());
 		}
 	}
