@@ -51,20 +51,20 @@ public final class ActiveFindings {
 		List<Finding> now = new ArrayList<>();
 		for (Finding found : findings) {
 			Finding known = before.stream()
-				.filter((other) -> subject(other).equals(subject(found)))
+				.filter((other) -> other.subjectIn(this.queue).equals(found.subjectIn(this.queue)))
 				.findAny()
 				.orElse(null);
 			// A changed text is logged again only for missing permissions, because other
 			// kinds quote errors, which differ each time.
 			if (known == null
 					|| (found.kind() == Finding.Kind.PERMISSION_MISSING && !known.text().equals(found.text()))) {
-				LOGGER.warn("{}: {}", subject(found), found.text());
+				LOGGER.warn("{}: {}", found.subjectIn(this.queue), found.text());
 			}
 			before.remove(known);
 			now.add((known != null) ? new Finding(found.kind(), found.topic(), found.partition(), found.offset(),
 					known.since(), found.text()) : found);
 		}
-		before.forEach((finding) -> LOGGER.info("{}: cleared", subject(finding)));
+		before.forEach((finding) -> LOGGER.info("{}: cleared", finding.subjectIn(this.queue)));
 		this.current.put(check, now);
 	}
 
@@ -77,11 +77,6 @@ public final class ActiveFindings {
 	public void reportFailedCheck(String check, String consequence, RuntimeException error) {
 		report(check, List.of(Finding.of(Finding.Kind.STATE_UNKNOWN, null, this.time.now(), consequence
 				+ "; the queue keeps trying. " + ((error instanceof QueueException) ? error.getMessage() : error))));
-	}
-
-	private String subject(Finding finding) {
-		return finding.kind() + " of queue '" + this.queue + "'"
-				+ ((finding.topic() != null) ? ", " + finding.topicOrPartition() : "");
 	}
 
 	public synchronized List<Finding> all() {

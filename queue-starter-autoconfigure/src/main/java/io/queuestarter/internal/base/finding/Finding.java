@@ -396,19 +396,25 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 
 	}
 
-	/**
-	 * Returns the affected topic or partition, such as {@code trips-0}. Call it only for
-	 * a finding with a topic.
-	 */
-	public String topicOrPartition() {
+	/** Names its kind, queue, and topic or partition. It stays when the text changes. */
+	public String subjectIn(String queue) {
+		return this.kind + " of queue '" + queue + "'" + ((this.topic != null) ? ", " + topicOrPartition() : "");
+	}
+
+	/** The text, after its location if it has one, such as {@code trips-0@42: }. */
+	public String textWithLocation() {
+		String prefix = (this.topic != null)
+				? topicOrPartition() + ((this.offset != null) ? "@" + this.offset : "") + ": " : "";
+		return prefix + this.text;
+	}
+
+	private String topicOrPartition() {
 		return this.topic + ((this.partition != null) ? "-" + this.partition : "");
 	}
 
 	@Override
 	public String toString() {
-		String prefix = (this.topic != null)
-				? topicOrPartition() + ((this.offset != null) ? "@" + this.offset : "") + ": " : "";
-		return prefix + this.text + " (since " + this.since + ")";
+		return textWithLocation() + " (since " + this.since + ")";
 	}
 
 }

@@ -178,8 +178,7 @@ public final class Doctor {
 		for (Queue queue : this.queues.all()) {
 			for (Finding finding : unloggedFindings(queue)) {
 				String problem = finding.kind() + " of queue '" + queue.id() + "'";
-				String subject = problem + ((finding.topic() != null) ? ", " + finding.topicOrPartition() : "");
-				current.put(subject, problem + ": " + finding);
+				current.put(finding.subjectIn(queue.id()), problem + ": " + finding);
 			}
 		}
 		current.forEach((subject, text) -> {

@@ -180,10 +180,7 @@ public record GroupDetail(List<Instance> instances, List<Partition> partitions, 
 	public record Notice(Finding.@Nullable Kind kind, String text, @Nullable Instant since, List<String> instances) {
 
 		static Notice of(Finding finding, List<String> instances) {
-			String location = (finding.topic() != null)
-					? finding.topicOrPartition() + ((finding.offset() != null) ? "@" + finding.offset() : "") + ": "
-					: "";
-			return new Notice(finding.kind(), location + finding.text(), finding.since(), instances);
+			return new Notice(finding.kind(), finding.textWithLocation(), finding.since(), instances);
 		}
 
 		Notice plus(Notice other) {
