@@ -1,7 +1,6 @@
 package io.queuestarter.autoconfigure;
 
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 
@@ -16,10 +15,10 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.Ordered;
 import org.springframework.kafka.core.DefaultKafkaProducerFactory;
-import org.springframework.util.StringUtils;
 
 import io.queuestarter.context.ContextInterceptor;
 import io.queuestarter.internal.autoconfigure.condition.ConditionalOnSwitch;
+import io.queuestarter.internal.base.cluster.ClientProperties;
 
 /**
  * Auto-configuration of the application's producer factories. Records sent by a handler
@@ -64,16 +63,7 @@ public final class QueueProducerAutoConfiguration {
 	 * which may be a class, a list of names or classes, or comma-separated text.
 	 */
 	private static List<Object> withContextInterceptor(@Nullable Object configured) {
-		List<Object> interceptors = new ArrayList<>();
-		if (configured instanceof Collection<?> several) {
-			interceptors.addAll(several);
-		}
-		else if (configured instanceof String text) {
-			interceptors.addAll(List.of(StringUtils.tokenizeToStringArray(text, ",")));
-		}
-		else if (configured != null) {
-			interceptors.add(configured);
-		}
+		List<Object> interceptors = new ArrayList<>(ClientProperties.listOf(configured));
 		if (!interceptors.contains(ContextInterceptor.class)
 				&& !interceptors.contains(ContextInterceptor.class.getName())) {
 			interceptors.add(ContextInterceptor.class.getName());

@@ -16,6 +16,7 @@ import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.config.ConfigDef;
+import org.jspecify.annotations.Nullable;
 import org.springframework.util.StringUtils;
 
 /**
@@ -23,7 +24,7 @@ import org.springframework.util.StringUtils;
  * consumers from those of the application. Properties that Kafka does not know are kept,
  * because plug-ins read them: SSL bundles, login handlers and config providers.
  */
-final class ClientProperties {
+public final class ClientProperties {
 
 	/** Settings of the application's producers that also apply to copies. */
 	private static final Set<String> TUNING = Set.of(ProducerConfig.COMPRESSION_TYPE_CONFIG,
@@ -177,6 +178,15 @@ final class ClientProperties {
 		atMost(properties, ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 20);
 		properties.putAll(StoredReads.properties(consumer.get(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG)));
 		return properties;
+	}
+
+	/** The elements of a setting that is a list, comma-separated text or one object. */
+	public static Collection<?> listOf(@Nullable Object configured) {
+		if (configured instanceof String text) {
+			return List.of(StringUtils.tokenizeToStringArray(text, ","));
+		}
+		return (configured instanceof Collection<?> several) ? several
+				: (configured != null) ? List.of(configured) : List.of();
 	}
 
 	private static void atMost(Map<String, Object> properties, String name, int max) {

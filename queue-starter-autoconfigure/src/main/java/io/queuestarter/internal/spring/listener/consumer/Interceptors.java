@@ -1,7 +1,6 @@
 package io.queuestarter.internal.spring.listener.consumer;
 
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
@@ -16,15 +15,14 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.utils.Utils;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.core.ResolvableType;
 import org.springframework.util.ClassUtils;
-import org.springframework.util.StringUtils;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueException;
+import io.queuestarter.internal.base.cluster.ClientProperties;
 import io.queuestarter.internal.base.log.Errors;
 import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.engine.handler.RecordFiltering;
@@ -60,7 +58,7 @@ public final class Interceptors implements RecordFiltering.Interception, AutoClo
 	@SuppressWarnings("unchecked")
 	Interceptors(ConsumerSettings settings, Queue queue) {
 		this.failures = new LogLimit(queue.time()::nanoTime);
-		for (Object name : listOf(settings.get(ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG))) {
+		for (Object name : ClientProperties.listOf(settings.get(ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG))) {
 			Class<?> type = classOf(name, queue.id());
 			ResolvableType declared = ResolvableType.forClass(type).as(ConsumerInterceptor.class);
 			if (declared.resolveGeneric(0) == byte[].class && declared.resolveGeneric(1) == byte[].class) {
@@ -74,14 +72,6 @@ public final class Interceptors implements RecordFiltering.Interception, AutoClo
 			}
 		}
 		queue.consumers().setHasByteInterceptors(!this.byteInterceptors.isEmpty());
-	}
-
-	private static Collection<?> listOf(@Nullable Object configured) {
-		if (configured instanceof String text) {
-			return List.of(StringUtils.tokenizeToStringArray(text, ","));
-		}
-		return (configured instanceof Collection<?> several) ? several
-				: (configured != null) ? List.of(configured) : List.of();
 	}
 
 	private static Class<?> classOf(Object name, String queue) {
