@@ -140,7 +140,7 @@ final class SlotGroup {
 	 * Removes all waiting records without admitting them. The caller must dispatch them.
 	 */
 	synchronized List<Delivery> removeWaiting() {
-		List<Delivery> all = deques().flatMap(Deque::stream).filter(this::isParked).toList();
+		List<Delivery> all = deques().flatMap(Deque::stream).filter((each) -> each.isParkedFor(this.reason)).toList();
 		deques().forEach(Deque::clear);
 		return all;
 	}

@@ -137,6 +137,7 @@ public final class Suspects implements RecordHolder {
 	public List<Delivery> oldest(int maxCount) {
 		return this.parked.stream()
 			.filter((suspect) -> suspect.delivery().isParkedFor(WaitReason.SUSPECT))
+			.map(Parked::delivery)
 			.limit(Math.max(0, maxCount))
 			.toList();
 	}
