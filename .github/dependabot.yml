@@ -8,7 +8,7 @@ updates:
       maven:
         patterns: ['*']
   - package-ecosystem: github-actions
-    directory: /
+    directories: [/, /.github/actions/tools]
     schedule:
       interval: weekly
     groups:

@@ -225,7 +225,7 @@
 		<profile>
 			<id>boot-3.4</id>
 			<properties>
-				<spring-boot.version>3.4.0</spring-boot.version>
+				<spring-boot.version>3.4.4</spring-boot.version>
 				<kafka.version>3.8.1</kafka.version>
 				<grpc.version>1.69.0</grpc.version>
 				<resilience4j.version>2.2.0</resilience4j.version>

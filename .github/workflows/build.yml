@@ -24,24 +24,15 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { name: All tests and checks, java: 17, run: NEWEST_JDK=$JAVA_HOME_25_X64 .ci/run }
-          - { name: JDK 21, java: 21, run: mvn -B -ntp verify }
-          - { name: JDK 25, java: 25, run: mvn -B -ntp verify }
-          - { name: Broker in a container, java: 17, run: mvn -B -ntp -q -pl sample-app -am spring-boot:test-run -Dspring-boot.run.arguments=--once }
+          - { name: All tests and checks, run: .ci/run }
+          - { name: Broker in a container, run: mvn -B -ntp -q -pl sample-app -am spring-boot:test-run -Dspring-boot.run.arguments=--once }
     steps:
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
         with:
           persist-credentials: false
           # The test of rolling upgrades builds the releases
           fetch-depth: 0
-      - uses: actions/setup-java@c5195efecf7bdfc987ee8bae7a71cb8b11521c00 # v4.7.1
-        with:
-          distribution: temurin
-          # The last one is the default
-          java-version: |
-            25
-            ${{ matrix.java }}
-          cache: maven
+      - uses: ./.github/actions/tools
       - name: ${{ matrix.name }}
         run: ${{ matrix.run }}
       - name: Keep test reports

@@ -23,7 +23,6 @@ jobs:
       matrix:
         run:
           - .ci/run
-          - JAVA_HOME=$NEWEST_JDK .ci/run verify browser slow simulation
           - .ci/full checks
           - .ci/full variants
           - .ci/full clients
@@ -35,7 +34,6 @@ jobs:
           - .ci/full oldest-broker
           - .ci/full soak
           - .ci/full mutations
-          - .ci/full newest-jdk
           - .ci/full boot-3.4
           - .ci/full boot-3.5
           - .ci/full boot-4.0
@@ -54,17 +52,8 @@ jobs:
           persist-credentials: false
           # The test of rolling upgrades builds the releases
           fetch-depth: 0
-      - uses: actions/setup-java@c5195efecf7bdfc987ee8bae7a71cb8b11521c00 # v4.7.1
-        with:
-          distribution: temurin
-          # The last one is the default
-          java-version: |
-            25
-            17
-          cache: maven
-      - run: |
-          export NEWEST_JDK=$JAVA_HOME_25_X64
-          ${{ matrix.run }}
+      - uses: ./.github/actions/tools
+      - run: ${{ matrix.run }}
       - name: Keep test reports
         if: failure()
         uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2

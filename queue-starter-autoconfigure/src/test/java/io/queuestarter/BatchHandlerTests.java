@@ -51,7 +51,6 @@ import static org.assertj.core.api.Assertions.tuple;
  * so that those of a test meet in one; each test tells who ends how, and that the group
  * commits the offset behind all.
  */
-@Tag("threads")
 @Tag("broker")
 class BatchHandlerTests {
 

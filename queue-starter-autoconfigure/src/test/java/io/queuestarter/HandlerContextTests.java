@@ -46,14 +46,13 @@ import static org.assertj.core.api.Assertions.assertThat;
  * it handles, and nothing of those before. One worker handles the records of a lane, so
  * that all of them meet on one thread, unless a test says otherwise.
  */
-@Tag("threads")
 @Tag("broker")
 class HandlerContextTests {
 
 	private static final String TRACE = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
 
 	static Stream<String> modes() {
-		return (Runtime.version().feature() >= 21) ? Stream.of("platform", "virtual") : Stream.of("platform");
+		return Stream.of("platform", "virtual");
 	}
 
 	@ParameterizedTest

@@ -28,7 +28,6 @@ import static org.assertj.core.api.Assertions.assertThat;
  * failed attempt; no worker, slot or record is lost over it. Only when memory runs out
  * nothing is concluded: the queue stops, and the next application gets the record.
  */
-@Tag("threads")
 @Tag("broker")
 class HandlerErrorTests {
 

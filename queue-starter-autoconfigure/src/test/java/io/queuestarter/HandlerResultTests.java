@@ -39,7 +39,6 @@ import static org.assertj.core.api.Assertions.tuple;
  * occupied. A result that ends in any other way than in success is a failed attempt, and
  * after three of them a dead letter with the cause itself, not its wrappers.
  */
-@Tag("threads")
 @Tag("broker")
 class HandlerResultTests {
 

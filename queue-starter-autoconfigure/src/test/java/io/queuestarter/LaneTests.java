@@ -35,7 +35,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
  * Records of lanes share a topic and a window, and nothing else. What a process does not
  * serve never reaches its handler.
  */
-@Tag("threads")
 @Tag("broker")
 class LaneTests {
 

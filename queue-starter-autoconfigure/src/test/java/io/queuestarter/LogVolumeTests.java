@@ -17,7 +17,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * However many records fail, the log says so in a handful of lines.
  */
-@Tag("threads")
 @Tag("broker")
 class LogVolumeTests {
 

@@ -34,7 +34,6 @@ import static org.assertj.core.api.Assertions.assertThat;
  * With {@code ordering: key} records of a key of a partition run one after the other, in
  * the order of their offsets; with {@code partition} those of a partition do.
  */
-@Tag("threads")
 @Tag("broker")
 class OrderingTests {
 

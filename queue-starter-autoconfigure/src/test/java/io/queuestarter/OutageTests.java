@@ -27,7 +27,6 @@ import static org.assertj.core.api.Assertions.assertThat;
  * all.
  */
 @Tag("slow")
-@Tag("threads")
 class OutageTests {
 
 	private static final Duration MINUTE = Duration.ofSeconds(60);

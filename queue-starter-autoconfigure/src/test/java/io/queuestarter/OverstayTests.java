@@ -28,7 +28,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Handlers that run on although their attempt was cancelled.
  */
-@Tag("threads")
 @Tag("broker")
 class OverstayTests {
 

@@ -50,7 +50,6 @@ import static org.assertj.core.api.Assertions.assertThat;
  * After one attempt it is in the dead-letter topic with the bytes it came with, and the
  * partition is committed to its end.
  */
-@Tag("threads")
 @Tag("broker")
 class PoisonRecordTests {
 

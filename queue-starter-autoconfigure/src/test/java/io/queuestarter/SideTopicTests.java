@@ -35,7 +35,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * A record that would keep its partition from going on is handled from a side topic.
  */
-@Tag("threads")
 @ExtendWith(OutputCaptureExtension.class)
 @Tag("broker")
 class SideTopicTests {

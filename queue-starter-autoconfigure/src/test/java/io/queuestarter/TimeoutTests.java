@@ -33,7 +33,6 @@ import static org.assertj.core.api.Assertions.assertThat;
  * what it says later changes nothing, and after the last attempt the record is a dead
  * letter that tells of the timeout. Nothing else of the queue notices.
  */
-@Tag("threads")
 @Tag("broker")
 class TimeoutTests {
 

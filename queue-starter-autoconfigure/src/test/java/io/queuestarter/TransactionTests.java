@@ -38,7 +38,6 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Handlers that book a payment and acknowledge in one transaction. A rollback undoes the
  * booking, so the record must run again. After the commit it must not.
  */
-@Tag("threads")
 @Tag("broker")
 class TransactionTests {
 

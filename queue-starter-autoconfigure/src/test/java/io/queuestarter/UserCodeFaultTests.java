@@ -41,7 +41,6 @@ import static org.assertj.core.api.Assertions.assertThat;
  * deserializers, filters, handlers, circuit keys, predicates and event consumers of
  * breakers. No record is lost, settled by it, or stuck.
  */
-@Tag("threads")
 @Tag("broker")
 class UserCodeFaultTests {
 

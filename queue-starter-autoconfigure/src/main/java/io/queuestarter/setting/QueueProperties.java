@@ -114,10 +114,10 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 */
 	public enum Mode {
 
-		/** Virtual threads on Java 21 or later, else platform threads. */
+		/** Virtual threads. */
 		AUTO,
 
-		/** Virtual threads. Fails startup before Java 21. */
+		/** Virtual threads. */
 		VIRTUAL,
 
 		/** A pool of platform threads, one per record in flight. */
@@ -128,8 +128,7 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	/**
 	 * Threads and concurrency of handlers.
 	 *
-	 * @param mode Thread type of handlers. By default, virtual threads on Java 21 or
-	 * later.
+	 * @param mode Thread type of handlers. By default, virtual threads.
 	 * @param maxInFlight Maximum number of records processed at the same time, over all
 	 * partitions of this instance. With '@Transactional' or an inbox, the default is
 	 * below the size of the connection pool.

@@ -39,7 +39,6 @@ import io.queuestarter.internal.spring.listener.definition.QueueDefinition;
 import io.queuestarter.internal.spring.listener.definition.QueueSettingsSource;
 import io.queuestarter.setting.QueueProperties;
 import io.queuestarter.setting.QueueProperties.Batch;
-import io.queuestarter.setting.QueueProperties.Mode;
 import io.queuestarter.setting.QueueProperties.Retry;
 
 /**
@@ -140,8 +139,6 @@ public record QueueSettingsResolver(KafkaQueueProperties properties, Environment
 		deriveBuffers(lookup);
 		lookup.derive("lanes.on-foreign", LaneResolver.defaultForForeign(lookup));
 		QueueProperties values = lookup.resolve(omitted(lookup, definition));
-		lookup.require(values.dispatch().mode() != Mode.VIRTUAL || QueueSettings.HAS_VIRTUAL_THREADS, "dispatch.mode",
-				"auto or platform before Java 21");
 		String deadLetterTopic = values.dlq().topic();
 		lookup.require(deadLetterTopic.replace("{topic}", "t").matches(TOPIC), "dlq.topic",
 				"a topic name, optionally with {topic} for the source topic");

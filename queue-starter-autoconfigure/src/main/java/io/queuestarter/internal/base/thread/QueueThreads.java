@@ -75,26 +75,14 @@ public final class QueueThreads {
 		return (task) -> create(prefix + count.incrementAndGet(), task);
 	}
 
-	/**
-	 * Returns a factory of virtual threads that are numbered from 1. It requires Java 21,
-	 * and uses reflection because the starter also runs on Java 17.
-	 */
+	/** Returns a factory of virtual threads that are numbered from 1. */
 	public ThreadFactory virtual(String prefix) {
-		try {
-			Class<?> type = Class.forName("java.lang.Thread$Builder");
-			Object builder = Thread.class.getMethod("ofVirtual").invoke(null);
-			type.getMethod("name", String.class, long.class).invoke(builder, prefix, 1L);
-			type.getMethod("inheritInheritableThreadLocals", boolean.class).invoke(builder, false);
-			ThreadFactory factory = (ThreadFactory) type.getMethod("factory").invoke(builder);
-			return (task) -> {
-				Thread thread = Objects.requireNonNull(factory.newThread(task));
-				thread.setContextClassLoader(this.loader);
-				return thread;
-			};
-		}
-		catch (ReflectiveOperationException ex) {
-			throw new IllegalStateException("Virtual threads require Java 21, but this is " + Runtime.version(), ex);
-		}
+		ThreadFactory factory = Thread.ofVirtual().name(prefix, 1).inheritInheritableThreadLocals(false).factory();
+		return (task) -> {
+			Thread thread = Objects.requireNonNull(factory.newThread(task));
+			thread.setContextClassLoader(this.loader);
+			return thread;
+		};
 	}
 
 	/**

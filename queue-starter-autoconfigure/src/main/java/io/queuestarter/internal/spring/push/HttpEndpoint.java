@@ -1,6 +1,5 @@
 package io.queuestarter.internal.spring.push;
 
-import java.lang.reflect.Method;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -20,7 +19,6 @@ import javax.net.ssl.SSLParameters;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.ssl.SslBundle;
-import org.springframework.util.ReflectionUtils;
 
 import io.queuestarter.QueueContext;
 import io.queuestarter.internal.base.clock.TimeSource;
@@ -50,7 +48,7 @@ final class HttpEndpoint implements Endpoint {
 	private final String text;
 
 	HttpEndpoint(PushUrl url, Supplier<@Nullable SslBundle> certificates) {
-		this.connections = new Connections<>(certificates, (ssl) -> open(url, ssl), HttpEndpoint::retire);
+		this.connections = new Connections<>(certificates, (ssl) -> open(url, ssl), HttpClient::shutdown);
 		this.url = url;
 		this.text = "POST " + url.uri().getScheme() + "://" + url.uri().getRawAuthority() + url.uri().getRawPath();
 	}
@@ -81,17 +79,6 @@ final class HttpEndpoint implements Endpoint {
 		return builder.build();
 	}
 
-	/**
-	 * Shuts a client down. Before Java 21 that method is missing, and the client ends
-	 * only when nothing refers to it.
-	 */
-	private static void retire(HttpClient client) {
-		Method shutdown = ReflectionUtils.findMethod(HttpClient.class, "shutdown");
-		if (shutdown != null) {
-			ReflectionUtils.invokeMethod(shutdown, client);
-		}
-	}
-
 	@Override
 	public Protocol protocol() {
 		return Protocol.HTTP;
@@ -115,8 +102,7 @@ final class HttpEndpoint implements Endpoint {
 						(error.getCause() != null) ? error.getCause() : error));
 			}
 		});
-		// Otherwise the client would complete the response in the common pool. With two
-		// processors or fewer, Java 17 then starts a thread for each request.
+		// Otherwise the client would complete the response in the common pool.
 		unused = answer.thenRun(() -> response.complete(null));
 		this.connections.onCancel(answer, client, request.attempt(), false, () -> response.cancel(true));
 		return answer;

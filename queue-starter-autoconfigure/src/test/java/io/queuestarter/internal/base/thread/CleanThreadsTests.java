@@ -28,7 +28,6 @@ import static org.assertj.core.api.Assertions.assertThat;
  * library. Neither may reach a queue's threads or clients.
  */
 @Tag("broker")
-@Tag("threads")
 class CleanThreadsTests {
 
 	private static final ThreadLocal<String> TENANT = new InheritableThreadLocal<>();

@@ -36,7 +36,6 @@ import static org.assertj.core.api.Assertions.assertThat;
  * the last one. The queue goes on and commits again, and a record that ended does not run
  * again for it.
  */
-@Tag("threads")
 @Tag("broker")
 class CommitFailureTests {
 

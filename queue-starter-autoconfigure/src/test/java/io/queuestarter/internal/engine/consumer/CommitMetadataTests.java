@@ -35,7 +35,6 @@ import static org.assertj.core.api.Assertions.assertThat;
  * queue that takes over must start at the offset, run every record from there on, and say
  * once that it does not understand the metadata.
  */
-@Tag("threads")
 @ExtendWith(OutputCaptureExtension.class)
 @Tag("broker")
 class CommitMetadataTests {

@@ -11,7 +11,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import io.queuestarter.internal.base.context.RecordContext;
@@ -31,7 +30,6 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Records end while the commit is made of the ledger. Watermark and metadata of a commit
  * must speak of one moment: nothing they cover is open, and they fit each other.
  */
-@Tag("threads")
 class CommitSnapshotTests {
 
 	private static final int RECORDS = 5_000;

@@ -18,7 +18,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * The group coordinator does not answer when partitions are assigned.
  */
-@Tag("threads")
 @Tag("broker")
 class CommittedOffsetsTests {
 

@@ -31,7 +31,6 @@ import static org.assertj.core.api.Assertions.assertThat;
  * partition they concern and no other, nothing blocks the poll, and whatever was paused
  * goes on when there is room.
  */
-@Tag("threads")
 @Tag("broker")
 class FlowTests {
 

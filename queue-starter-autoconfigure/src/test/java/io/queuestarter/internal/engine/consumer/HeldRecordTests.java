@@ -30,7 +30,6 @@ import static org.assertj.core.api.Assertions.assertThat;
  * it says reaches the broker any more. The next one may run the held record only, and
  * must remember so much also if it dies before it has polled.
  */
-@Tag("threads")
 @Tag("broker")
 class HeldRecordTests {
 

@@ -37,7 +37,6 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
  * and what was settled runs again only if the administrator wants it to.
  */
 @Tag("slow")
-@Tag("threads")
 class LogShapeTests {
 
 	private static final String READ_COMMITTED = "spring.kafka.consumer.isolation-level=read_committed";

@@ -49,7 +49,6 @@ import static org.assertj.core.api.Assertions.assertThat;
  * zero in the end.
  */
 @Tag("slow")
-@Tag("threads")
 class MembershipFaultTests {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(MembershipFaultTests.class);

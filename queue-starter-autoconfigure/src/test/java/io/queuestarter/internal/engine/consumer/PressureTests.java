@@ -38,7 +38,6 @@ import static org.assertj.core.api.Assertions.assertThat;
  * nothing is lost, and nothing grows beyond its bound.
  */
 @Tag("slow")
-@Tag("threads")
 class PressureTests {
 
 	private static final String DRAIN_NOTHING = "kafka-queue.defaults.shutdown.drain-timeout=0";

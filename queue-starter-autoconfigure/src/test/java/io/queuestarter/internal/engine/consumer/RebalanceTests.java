@@ -37,7 +37,6 @@ import static org.assertj.core.api.Assertions.assertThat;
  * again, what is late of an earlier assignment counts for nothing, and partitions that
  * stay or come back go on.
  */
-@Tag("threads")
 @Tag("broker")
 class RebalanceTests {
 

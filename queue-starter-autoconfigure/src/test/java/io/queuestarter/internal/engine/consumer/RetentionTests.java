@@ -27,7 +27,6 @@ import static org.assertj.core.api.Assertions.assertThat;
  * handled, and what is gone is counted and told, once.
  */
 @Tag("slow")
-@Tag("threads")
 @ExtendWith(OutputCaptureExtension.class)
 class RetentionTests {
 

@@ -49,7 +49,6 @@ import static org.assertj.core.api.Assertions.assertThat;
  * graceful stop whatever ended is committed, whatever did not start is let go, and the
  * next start runs exactly the rest.
  */
-@Tag("threads")
 @ExtendWith(OutputCaptureExtension.class)
 @Tag("broker")
 class StopTests {

@@ -33,7 +33,6 @@ import static org.assertj.core.api.Assertions.assertThat;
  * true of the old topic is said of the new one.
  */
 @Tag("slow")
-@Tag("threads")
 @ExtendWith(OutputCaptureExtension.class)
 class TopicLifeTests {
 

@@ -28,7 +28,6 @@ import static org.assertj.core.api.Assertions.assertThat;
  * and a trailing marker must not show as lag.
  */
 @Tag("slow")
-@Tag("threads")
 class TransactionGapTests {
 
 	private static final String READ_COMMITTED = "spring.kafka.consumer.isolation-level=read_committed";

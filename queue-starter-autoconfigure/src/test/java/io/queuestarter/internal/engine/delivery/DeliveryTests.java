@@ -10,7 +10,6 @@ import java.util.stream.IntStream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -287,7 +286,6 @@ class DeliveryTests {
 	}
 
 	@Test
-	@Tag("threads")
 	@Timeout(60)
 	void exactlyOneOfAnswerAndLossTakesEffect() throws Exception {
 		int rounds = 20_000;

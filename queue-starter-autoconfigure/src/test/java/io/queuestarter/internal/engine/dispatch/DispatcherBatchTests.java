@@ -21,7 +21,6 @@ import java.util.stream.IntStream;
 
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import io.queuestarter.testkit.Seeds;
@@ -33,7 +32,6 @@ import static org.assertj.core.api.Assertions.catchThrowable;
  * Workers take several tasks, each with a slot of its own. Workers are run by the test,
  * except where they linger.
  */
-@Tag("threads")
 class DispatcherBatchTests {
 
 	private static final int STEPS = 100_000;

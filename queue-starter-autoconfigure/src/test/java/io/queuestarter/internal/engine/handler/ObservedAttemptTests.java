@@ -9,7 +9,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
@@ -76,7 +75,6 @@ class ObservedAttemptTests {
 	}
 
 	@Test
-	@Tag("threads")
 	void endsOnceIfReturnAndAnswerMeet() throws Exception {
 		ExecutorService other = Executors.newSingleThreadExecutor();
 		CyclicBarrier barrier = new CyclicBarrier(2);

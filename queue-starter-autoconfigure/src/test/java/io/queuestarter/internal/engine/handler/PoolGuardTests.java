@@ -14,7 +14,6 @@ import javax.sql.DataSource;
 
 import com.zaxxer.hikari.HikariDataSource;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -56,7 +55,6 @@ import static org.mockito.Mockito.mock;
 /**
  * Tests for {@link PoolGuard} and its permits, with Hikari's ten connections.
  */
-@Tag("threads")
 class PoolGuardTests {
 
 	private static final Duration TIMEOUT = Duration.ofSeconds(30);

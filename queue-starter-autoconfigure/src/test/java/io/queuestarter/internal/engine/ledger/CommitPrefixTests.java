@@ -2,13 +2,11 @@ package io.queuestarter.internal.engine.ledger;
 
 import java.util.concurrent.CompletableFuture;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 /** A commit that lists record 2 of a key without record 1 lets record 1 run last. */
-@Tag("threads")
 class CommitPrefixTests {
 
 	private static final int RECORDS = 20_000;

@@ -10,7 +10,6 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -19,7 +18,6 @@ import io.queuestarter.testkit.Seeds;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-@Tag("threads")
 @Timeout(300)
 class PartitionLedgerConcurrencyTests {
 

@@ -17,7 +17,6 @@ import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -52,7 +51,6 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Operators retry, skip and dead-letter records of an ordered queue, and pause its
  * partition, while their handlers succeed, fail and time out.
  */
-@Tag("threads")
 @Timeout(120)
 class InterventionsConcurrencyTests {
 

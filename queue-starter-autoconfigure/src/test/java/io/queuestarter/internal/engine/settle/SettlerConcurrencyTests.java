@@ -18,7 +18,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -49,7 +48,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Answers, timeout and loss of one attempt at the same moment.
  */
-@Tag("threads")
 @Timeout(120)
 class SettlerConcurrencyTests {
 

@@ -18,7 +18,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.springframework.boot.SpringBootVersion;
 import org.springframework.context.annotation.Bean;
 import org.springframework.kafka.annotation.DltHandler;
 import org.springframework.kafka.annotation.KafkaListener;
@@ -136,9 +135,7 @@ class RetryTopicAndReplyTests {
 					.isEqualTo("42"))
 				.map((answer) -> new String(answer.value(), StandardCharsets.UTF_8))
 				.containsExactlyInAnyOrder("price now", "price later"));
-		// The adapter of Spring Kafka 3.3.0 sends no later reply in a trace.
-		assertThat(Shop.PARENTS_OF_REPLIES).containsExactlyInAnyOrder("kafka.queue.process",
-				SpringBootVersion.getVersion().equals("3.4.0") ? null : "kafka.queue.process");
+		assertThat(Shop.PARENTS_OF_REPLIES).containsExactlyInAnyOrder("kafka.queue.process", "kafka.queue.process");
 	}
 
 	@Test

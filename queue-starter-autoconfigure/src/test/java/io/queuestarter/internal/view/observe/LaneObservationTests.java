@@ -25,7 +25,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Operators see each lane that a process serves, and how many records it does not serve.
  */
-@Tag("threads")
 @Tag("broker")
 class LaneObservationTests {
 

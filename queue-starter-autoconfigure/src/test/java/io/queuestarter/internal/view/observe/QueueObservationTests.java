@@ -26,7 +26,6 @@ import static org.assertj.core.api.Assertions.assertThat;
  * handles the rest. While the first is held, endpoint, meters and health must tell which
  * record holds the watermark; when it is released, that nothing does any more.
  */
-@Tag("threads")
 @Tag("broker")
 class QueueObservationTests {
 

@@ -63,7 +63,6 @@ final class Arms {
 	}
 
 	static Map<String, Arm> all(Cluster cluster) {
-		boolean isVirtual = Workers.areVirtual();
 		Map<String, Arm> arms = new LinkedHashMap<>();
 		arms.put(RAW, new RawLoop(false));
 		arms.put(THREADS, new RawLoop(true));
@@ -73,13 +72,11 @@ final class Arms {
 		arms.put(LISTENER_JSON, new JsonArm(JsonArm.Kind.PLAIN, 1));
 		arms.put(LISTENER_JSON_2, new JsonArm(JsonArm.Kind.PLAIN, 2));
 		arms.put(LISTENER_JSON_4, new JsonArm(JsonArm.Kind.PLAIN, 4));
-		arms.put(PARALLEL, new ParallelArm(ProcessingOrder.UNORDERED, true, isVirtual));
-		arms.put(PARALLEL_DEFAULTS, new ParallelArm(ProcessingOrder.UNORDERED, false, isVirtual));
-		if (isVirtual) {
-			arms.put(PARALLEL_PLATFORM, new ParallelArm(ProcessingOrder.UNORDERED, true, false));
-		}
-		arms.put(PARALLEL_KEY, new ParallelArm(ProcessingOrder.KEY, true, isVirtual));
-		arms.put(PARALLEL_KEY_DEFAULTS, new ParallelArm(ProcessingOrder.KEY, false, isVirtual));
+		arms.put(PARALLEL, new ParallelArm(ProcessingOrder.UNORDERED, true, true));
+		arms.put(PARALLEL_DEFAULTS, new ParallelArm(ProcessingOrder.UNORDERED, false, true));
+		arms.put(PARALLEL_PLATFORM, new ParallelArm(ProcessingOrder.UNORDERED, true, false));
+		arms.put(PARALLEL_KEY, new ParallelArm(ProcessingOrder.KEY, true, true));
+		arms.put(PARALLEL_KEY_DEFAULTS, new ParallelArm(ProcessingOrder.KEY, false, true));
 		arms.put(REACTOR, new ReactorArm());
 		arms.put(SHARE, new ShareArm(cluster));
 		arms.put(QUEUE, new QueueArm("unordered", 1));

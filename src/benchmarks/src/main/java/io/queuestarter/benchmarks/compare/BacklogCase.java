@@ -2,24 +2,19 @@ package io.queuestarter.benchmarks.compare;
 
 import java.util.List;
 
-import org.springframework.util.Assert;
-
 /**
  * A case of {@link BacklogLoad}.
  *
  * @param name selects the case
  * @param work what the handler does
- * @param java the version of Java that the application runs on
  * @param isVirtual the value of {@code spring.threads.virtual.enabled}
  */
-record BacklogCase(String name, Work work, int java, boolean isVirtual) {
+record BacklogCase(String name, Work work, boolean isVirtual) {
 
-	static final List<BacklogCase> ALL = List.of(new BacklogCase("service", Work.BOOK, 17, false),
-			new BacklogCase("audit", Work.AUDIT, 17, false), new BacklogCase("two-queues", Work.TWO_QUEUES, 17, false),
-			new BacklogCase("remote-call", Work.REMOTE_CALL, 17, false),
-			new BacklogCase("compute-17", Work.COMPUTE, 17, false),
-			new BacklogCase("compute-25", Work.COMPUTE, 25, false),
-			new BacklogCase("compute-25-virtual", Work.COMPUTE, 25, true));
+	static final List<BacklogCase> ALL = List.of(new BacklogCase("service", Work.BOOK, false),
+			new BacklogCase("audit", Work.AUDIT, false), new BacklogCase("two-queues", Work.TWO_QUEUES, false),
+			new BacklogCase("remote-call", Work.REMOTE_CALL, false), new BacklogCase("compute", Work.COMPUTE, false),
+			new BacklogCase("compute-virtual", Work.COMPUTE, true));
 
 	private static final int PROCESSORS = Runtime.getRuntime().availableProcessors();
 
@@ -43,14 +38,6 @@ record BacklogCase(String name, Work work, int java, boolean isVirtual) {
 			case TWO_QUEUES -> 2;
 			case COMPUTE -> PROCESSORS;
 		};
-	}
-
-	/** The folder of the JDK. */
-	String javaHome() {
-		String home = (Runtime.version().feature() == this.java) ? System.getProperty("java.home")
-				: System.getenv("JAVA_" + this.java);
-		Assert.state(home != null, "Case " + this.name + " needs JAVA_" + this.java + ", the folder of that JDK");
-		return home;
 	}
 
 	enum Work {

@@ -16,7 +16,7 @@ import io.queuestarter.benchmarks.compare.BacklogRun.Figures;
  */
 public final class BacklogLoad {
 
-	private static final Set<String> SHORT = Set.of("audit", "compute-25-virtual");
+	private static final Set<String> SHORT = Set.of("audit", "compute-virtual");
 
 	private BacklogLoad() {
 	}
@@ -61,7 +61,6 @@ public final class BacklogLoad {
 		}
 		List<BacklogCase> cases = BacklogCase.ALL.stream().filter((each) -> options.names(each.name())).toList();
 		// Fails at once if a JDK is missing.
-		cases.forEach(BacklogCase::javaHome);
 		return cases;
 	}
 

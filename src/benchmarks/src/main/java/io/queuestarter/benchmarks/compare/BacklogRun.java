@@ -108,7 +108,7 @@ final class BacklogRun {
 
 	/** In so short a run, the optimizing compiler would compete for the processors. */
 	private List<String> command() {
-		String home = this.setup.isShort() ? System.getProperty("java.home") : this.backlog.javaHome();
+		String home = System.getProperty("java.home");
 		return List.of(Path.of(home, "bin", "java").toString(), "-Xmx512m", "-XX:TieredStopAtLevel=1", "-classpath",
 				System.getProperty("java.class.path"), BacklogApplication.class.getName(),
 				"--spring.main.sources=" + BacklogApplication.listeners(this.backlog.work(), this.isQueue).getName(),

@@ -70,8 +70,8 @@ public final class DeploymentInstance {
 			return run.millisOf(number);
 		});
 		return switch (run.by()) {
-			case PARALLEL -> () -> new ParallelArm(ProcessingOrder.UNORDERED, true, Workers.areVirtual())
-				.start(SCENARIO, records, probe);
+			case PARALLEL ->
+				() -> new ParallelArm(ProcessingOrder.UNORDERED, true, true).start(SCENARIO, records, probe);
 			case SHARE -> () -> new ShareArm(cluster).start(SCENARIO, records, probe);
 			case LISTENER -> prepare(ListenerArm.App.class, records, probe, Map.of("kafka-queue.enabled", false,
 					"spring.kafka.listener.concurrency", 4, "spring.kafka.listener.auto-startup", false));

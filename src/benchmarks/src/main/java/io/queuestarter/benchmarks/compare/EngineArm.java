@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.ToIntFunction;
@@ -57,9 +58,8 @@ final class EngineArm implements Arm {
 
 	@Override
 	public Running start(Scenario scenario, Records records, Probe probe) {
-		Workers workers = Workers.of(scenario.inFlight());
 		ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
-		Engine engine = new Engine(scenario, records.consumer(), probe, workers, timer);
+		Engine engine = new Engine(scenario, records.consumer(), probe, Workers.UNLIMITED, timer);
 		engine.consumer.subscribe(List.of(records.topic()), engine);
 		PollLoop loop = PollLoop.start("engine", engine, engine.consumer::close);
 		return new Running() {
@@ -72,7 +72,6 @@ final class EngineArm implements Arm {
 			@Override
 			public void close() {
 				loop.stop();
-				workers.close();
 				timer.shutdownNow();
 			}
 
@@ -95,7 +94,7 @@ final class EngineArm implements Arm {
 		private final SharedState shared = new SharedState(new TopicIdTracker(id(), null), new PartitionMemory(),
 				new Handovers(id(), TimeSource.SYSTEM, () -> "handover"), new MetadataLimit(), new PollBudget(1), null);
 
-		Engine(Scenario scenario, Consumer<byte[], byte[]> kafka, Probe probe, Workers workers,
+		Engine(Scenario scenario, Consumer<byte[], byte[]> kafka, Probe probe, Executor workers,
 				ScheduledExecutorService timer) {
 			this.probe = probe;
 			ConsumerSignal signal = new ConsumerSignal();

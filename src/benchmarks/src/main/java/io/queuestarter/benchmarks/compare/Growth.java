@@ -17,16 +17,12 @@ record Growth(String name, String axis, boolean byTens, List<Point> points) {
 
 	private static final Set<String> ARMS = Scenarios.arms(Arms.RAW, Arms.QUEUE, Arms.ENGINE);
 
-	/** More of them than this ask for virtual threads. */
-	private static final int PLATFORM_THREADS = 2000;
-
 	static List<Growth> all() {
 		return List.of(
 				of("partitions", "partitions", true, List.of(1, 10, 100, 1000),
 						(partitions) -> new Scenario("partitions-" + partitions, partitions + " partitions",
 								Load.backlog(partitions, 500_000), Handlers.waiting(0), 100, false, ARMS)),
-				of("in-flight", "in flight", true,
-						List.of(10, 100, 1000, 10_000, 100_000).stream().filter(Growth::isPossible).toList(),
+				of("in-flight", "in flight", true, List.of(10, 100, 1000, 10_000, 100_000),
 						(inFlight) -> new Scenario("in-flight-" + inFlight, inFlight + " in flight, 10 ms",
 								Load.backlog(4, Math.min(600_000, 300 * inFlight)), Handlers.waiting(
 										10),
@@ -45,10 +41,6 @@ record Growth(String name, String axis, boolean byTens, List<Point> points) {
 
 	static boolean contains(String name) {
 		return all().stream().anyMatch((growth) -> growth.name().equals(name));
-	}
-
-	private static boolean isPossible(int inFlight) {
-		return Workers.areVirtual() || inFlight <= PLATFORM_THREADS;
 	}
 
 	private static Growth of(String name, String axis, boolean byTens, List<Integer> numbers,

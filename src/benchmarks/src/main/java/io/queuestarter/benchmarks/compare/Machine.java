@@ -35,8 +35,7 @@ record Machine(String processor, int processors, long gigabytes, String system, 
 		return new Machine(readProcessor(), Runtime.getRuntime().availableProcessors(),
 				Math.round(system.getTotalMemorySize() / 1e9),
 				System.getProperty("os.name") + " " + System.getProperty("os.version"),
-				System.getProperty("java.version") + ", " + System.getProperty("java.vendor") + ", "
-						+ (Workers.areVirtual() ? "virtual threads" : "platform threads"),
+				System.getProperty("java.version") + ", " + System.getProperty("java.vendor") + ", virtual threads",
 				readKafka(), readCommit(), LocalDate.now(ZoneOffset.UTC).toString());
 	}
 

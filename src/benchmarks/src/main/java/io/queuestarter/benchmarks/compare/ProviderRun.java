@@ -93,8 +93,8 @@ public final class ProviderRun {
 	private void start(Cluster cluster) throws IOException {
 		Records records = new BrokerRecords(cluster, this.topic, this.topic, this.scenario.load());
 		switch (this.run.by()) {
-			case PARALLEL -> new ParallelArm(ProcessingOrder.UNORDERED, true, Workers.areVirtual()).start(this.scenario,
-					records, this.probe);
+			case PARALLEL ->
+				new ParallelArm(ProcessingOrder.UNORDERED, true, true).start(this.scenario, records, this.probe);
 			case SHARE -> new ShareArm(cluster).start(this.scenario, records, this.probe);
 			case NO_HEADER -> startQueue(records, Map.of());
 			case TENANTS -> startQueue(records, Map.of("dispatch.tenant-header", "provider"));

@@ -2,6 +2,7 @@ package io.queuestarter.benchmarks.compare;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 import org.apache.kafka.clients.consumer.Consumer;
@@ -30,7 +31,7 @@ final class RawLoop implements Arm {
 	public Running start(Scenario scenario, Records records, Probe probe) {
 		Consumer<byte[], byte[]> consumer = records.consumer();
 		consumer.subscribe(List.of(records.topic()));
-		Workers workers = this.hasThreads ? Workers.limited(scenario.inFlight()) : null;
+		Executor workers = this.hasThreads ? Workers.limited(scenario.inFlight()) : null;
 		PollLoop loop = PollLoop.start("raw-loop", new Turns(consumer, probe, workers), consumer::close);
 		return new Running() {
 
@@ -42,9 +43,6 @@ final class RawLoop implements Arm {
 			@Override
 			public void close() {
 				loop.stop();
-				if (workers != null) {
-					workers.close();
-				}
 			}
 
 		};
@@ -56,13 +54,13 @@ final class RawLoop implements Arm {
 
 		private final Probe probe;
 
-		private final @Nullable Workers workers;
+		private final @Nullable Executor workers;
 
 		private long committedNanos = System.nanoTime();
 
 		private boolean uncommitted;
 
-		Turns(Consumer<byte[], byte[]> consumer, Probe probe, @Nullable Workers workers) {
+		Turns(Consumer<byte[], byte[]> consumer, Probe probe, @Nullable Executor workers) {
 			this.workers = workers;
 			this.consumer = consumer;
 			this.probe = probe;

@@ -28,8 +28,7 @@ final class ReactorArm implements Arm {
 			.maxDeferredCommits(DEFERRED)
 			.commitInterval(Duration.ofMillis(500))
 			.subscription(List.of(records.topic()));
-		Workers workers = Workers.of(scenario.inFlight());
-		Scheduler scheduler = Schedulers.fromExecutor(workers);
+		Scheduler scheduler = Schedulers.fromExecutor(Workers.UNLIMITED);
 		Disposable subscription = KafkaReceiver.create(options).receive().flatMap((record) -> Mono.fromRunnable(() -> {
 			probe.handleToEnd(record.value());
 			record.receiverOffset().acknowledge();
@@ -44,7 +43,6 @@ final class ReactorArm implements Arm {
 			@Override
 			public void close() {
 				subscription.dispose();
-				workers.close();
 			}
 
 		};

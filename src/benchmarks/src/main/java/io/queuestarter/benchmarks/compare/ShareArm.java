@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.LongAdder;
 
 import org.apache.kafka.clients.consumer.AcknowledgeType;
@@ -41,7 +42,7 @@ final class ShareArm implements Arm {
 	@Override
 	public Running start(Scenario scenario, Records records, Probe probe) {
 		this.cluster.readFromBeginning(records.group());
-		Workers workers = Workers.limited(scenario.inFlight());
+		Executor workers = Workers.limited(scenario.inFlight());
 		Acknowledged acknowledged = new Acknowledged(scenario.load().records());
 		List<PollLoop> loops = new ArrayList<>();
 		for (int i = 0; i < CONSUMERS; i++) {
@@ -61,7 +62,6 @@ final class ShareArm implements Arm {
 			@Override
 			public void close() {
 				loops.forEach(PollLoop::stop);
-				workers.close();
 			}
 
 		};
@@ -77,7 +77,7 @@ final class ShareArm implements Arm {
 		return new KafkaShareConsumer<>(configuration, new ByteArrayDeserializer(), new ByteArrayDeserializer());
 	}
 
-	private static void handle(ShareConsumer<byte[], byte[]> consumer, Workers workers, Probe probe,
+	private static void handle(ShareConsumer<byte[], byte[]> consumer, Executor workers, Probe probe,
 			Acknowledged acknowledged) throws InterruptedException {
 		ConsumerRecords<byte[], byte[]> polled = consumer.poll(POLL);
 		CountDownLatch running = new CountDownLatch(polled.count());

@@ -31,7 +31,7 @@ public final class VirtualThreadNaming implements InitialContextFactory {
 		return (Context) Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] { Context.class },
 				(proxy, method, args) -> {
 					if (method.getName().equals("lookup") && THREADS.equals(args[0])) {
-						return Workers.virtualThreads();
+						return Thread.ofVirtual().factory();
 					}
 					throw new NameNotFoundException();
 				});

@@ -1,57 +1,23 @@
 package io.queuestarter.benchmarks.compare;
 
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 
-import org.springframework.core.task.VirtualThreadTaskExecutor;
-
-/**
- * Threads that an arm without threads of its own runs handlers on: virtual ones where
- * there are any, as the queue's.
- */
-final class Workers implements Executor, AutoCloseable {
-
-	private final Executor executor;
-
-	private final Runnable close;
-
-	private Workers(Executor executor, Runnable close) {
-		this.executor = executor;
-		this.close = close;
-	}
-
-	static boolean areVirtual() {
-		return Runtime.version().feature() >= 21;
-	}
-
-	static ThreadFactory virtualThreads() {
-		return new VirtualThreadTaskExecutor().getVirtualThreadFactory();
-	}
+/** Virtual threads, as the queue has, for the handlers of an arm without threads. */
+final class Workers {
 
 	/** The caller limits the tasks that run at once. */
-	static Workers of(int count) {
-		if (areVirtual()) {
-			ThreadFactory threads = virtualThreads();
-			return new Workers((task) -> threads.newThread(task).start(), () -> {
-			});
-		}
-		ThreadPoolExecutor pool = new ThreadPoolExecutor(count, count, 30, TimeUnit.SECONDS,
-				new LinkedBlockingQueue<>());
-		pool.allowCoreThreadTimeOut(true);
-		return new Workers(pool, pool::shutdownNow);
+	static final Executor UNLIMITED = Thread::startVirtualThread;
+
+	private Workers() {
 	}
 
-	/** Creates workers whose {@link #execute} waits while {@code count} tasks run. */
-	static Workers limited(int count) {
-		Workers workers = of(count);
+	/** Creates workers whose {@code execute} waits while {@code count} tasks run. */
+	static Executor limited(int count) {
 		Semaphore slots = new Semaphore(count);
-		return new Workers((task) -> {
+		return (task) -> {
 			slots.acquireUninterruptibly();
-			workers.execute(() -> {
+			UNLIMITED.execute(() -> {
 				try {
 					task.run();
 				}
@@ -59,17 +25,7 @@ final class Workers implements Executor, AutoCloseable {
 					slots.release();
 				}
 			});
-		}, workers::close);
-	}
-
-	@Override
-	public void execute(Runnable task) {
-		this.executor.execute(task);
-	}
-
-	@Override
-	public void close() {
-		this.close.run();
+		};
 	}
 
 }

@@ -7,7 +7,6 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
-import org.springframework.util.ClassUtils;
 
 import io.queuestarter.Ordering;
 import io.queuestarter.internal.base.clock.Backoff;
@@ -37,11 +36,6 @@ import io.queuestarter.setting.QueueProperties;
  */
 public record QueueSettings(String id, QueueProperties properties, String rateOwner, OutageSettings outage, Retry retry,
 		LaneSettings lanes, Map<String, Origin> origins, @Nullable Adopted adopted, boolean readsLetters) {
-
-	/**
-	 * Whether this Java version has virtual threads.
-	 */
-	public static final boolean HAS_VIRTUAL_THREADS = ClassUtils.hasMethod(Thread.class, "ofVirtual");
 
 	/** Returns a copy with other lane settings. */
 	public QueueSettings with(LaneSettings others) {
@@ -151,7 +145,7 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 
 	/** Whether handlers run on virtual threads. */
 	public boolean isVirtual() {
-		return HAS_VIRTUAL_THREADS && this.properties.dispatch().mode() != QueueProperties.Mode.PLATFORM;
+		return this.properties.dispatch().mode() != QueueProperties.Mode.PLATFORM;
 	}
 
 	/** Whether a key is set neither for the queue nor for one of its lanes. */

@@ -10,7 +10,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -236,7 +235,6 @@ class AttemptTests {
 
 	@ParameterizedTest
 	@MethodSource("io.queuestarter.testkit.Threads#kinds")
-	@Tag("threads")
 	@Timeout(60)
 	void interruptNeverLeaksToTheNextTask(ThreadFactory threads) throws Exception {
 		int rounds = 200_000;

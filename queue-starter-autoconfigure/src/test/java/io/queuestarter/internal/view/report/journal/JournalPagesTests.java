@@ -10,7 +10,6 @@ import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import io.queuestarter.internal.engine.delivery.headers.Origin;
@@ -21,7 +20,6 @@ import io.queuestarter.internal.view.report.transport.ReportText;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-@Tag("threads")
 class JournalPagesTests {
 
 	private static final OperatorAction PURGE = new OperatorAction(Instant.EPOCH, "ops", "a=b\n", "j1", null);

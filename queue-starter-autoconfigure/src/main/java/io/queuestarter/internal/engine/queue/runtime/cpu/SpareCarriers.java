@@ -1,7 +1,6 @@
 package io.queuestarter.internal.engine.queue.runtime.cpu;
 
 import java.lang.management.ManagementFactory;
-import java.lang.management.PlatformManagedObject;
 import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.concurrent.ThreadFactory;
@@ -9,6 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
+import jdk.management.VirtualThreadSchedulerMXBean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,8 +19,8 @@ import io.queuestarter.internal.base.thread.QueueThreads;
 /**
  * Replaces the carrier threads that computing handlers occupy. The JVM never takes a
  * carrier away from a virtual thread, so two long calls on two processors would stop all
- * other virtual threads. It needs Java 24, and leaves a number of carriers alone that the
- * user has set, at startup or while carriers were added. <em>Not thread-safe.</em>
+ * other virtual threads. It leaves a number of carriers alone that the user has set, at
+ * startup or while carriers were added. <em>Not thread-safe.</em>
  */
 /*
  * The workers' states do not show whether carriers are short: a thread whose sleep is
@@ -52,8 +52,7 @@ final class SpareCarriers {
 
 	private int canarySamples;
 
-	private boolean isPossible = Runtime.version().feature() >= 24
-			&& System.getProperty("jdk.virtualThreadScheduler.parallelism") == null
+	private boolean isPossible = System.getProperty("jdk.virtualThreadScheduler.parallelism") == null
 			&& System.getProperty("jdk.virtualThreadScheduler.maxPoolSize") == null;
 
 	private int added;
@@ -85,14 +84,10 @@ final class SpareCarriers {
 	 * random. If that one is not empty either, the next sample tries again.
 	 */
 	private void wakeUnusedCarrier() {
-		try {
-			if (figure("getMountedVirtualThreadCount") < figure("getParallelism")) {
-				QueueThreads.SHARED.create("queue-carrier-starter", () -> start(() -> {
-				})).start();
-			}
-		}
-		catch (ReflectiveOperationException ex) {
-			giveUp(ex);
+		VirtualThreadSchedulerMXBean scheduler = scheduler();
+		if (scheduler.getMountedVirtualThreadCount() < scheduler.getParallelism()) {
+			QueueThreads.SHARED.create("queue-carrier-starter", () -> start(() -> {
+			})).start();
 		}
 	}
 
@@ -136,15 +131,11 @@ final class SpareCarriers {
 				LOGGER.info("The number of carrier threads was changed from outside, so the queues no longer adapt it");
 			}
 		}
-		catch (ReflectiveOperationException | RuntimeException ex) {
-			giveUp(ex);
+		catch (RuntimeException | LinkageError ex) {
+			this.isPossible = false;
+			LOGGER.warn("Could not change the number of carrier threads, so handlers that compute can delay "
+					+ "other virtual threads; set dispatch.mode: platform for their queues", ex);
 		}
-	}
-
-	private void giveUp(Exception error) {
-		this.isPossible = false;
-		LOGGER.warn("Could not change the number of carrier threads, so handlers that compute can delay "
-				+ "other virtual threads; set dispatch.mode: platform for their queues", error);
 	}
 
 	/**
@@ -153,27 +144,20 @@ final class SpareCarriers {
 	 * show.
 	 * @return the change that was made, or nothing if someone else has set the number
 	 */
-	private static synchronized OptionalInt changeParallelism(int change, boolean wasRaised, boolean staysRaised)
-			throws ReflectiveOperationException {
-		int before = figure("getParallelism");
+	private static synchronized OptionalInt changeParallelism(int change, boolean wasRaised, boolean staysRaised) {
+		int before = scheduler().getParallelism();
 		if (wasRaised && before != lastSet) {
 			return OptionalInt.empty();
 		}
 		lastSet = Math.max(1, before + change) | (staysRaised ? 1 : 0);
-		Class<? extends PlatformManagedObject> type = schedulerType();
 		if (lastSet != before) {
-			type.getMethod("setParallelism", int.class).invoke(ManagementFactory.getPlatformMXBean(type), lastSet);
+			scheduler().setParallelism(lastSet);
 		}
 		return OptionalInt.of(lastSet - before);
 	}
 
-	private static int figure(String getter) throws ReflectiveOperationException {
-		Class<? extends PlatformManagedObject> type = schedulerType();
-		return (Integer) type.getMethod(getter).invoke(ManagementFactory.getPlatformMXBean(type));
-	}
-
-	private static Class<? extends PlatformManagedObject> schedulerType() throws ClassNotFoundException {
-		return Class.forName("jdk.management.VirtualThreadSchedulerMXBean").asSubclass(PlatformManagedObject.class);
+	private static VirtualThreadSchedulerMXBean scheduler() {
+		return ManagementFactory.getPlatformMXBean(VirtualThreadSchedulerMXBean.class);
 	}
 
 }

@@ -19,11 +19,10 @@ import io.queuestarter.testkit.QueueApp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * A queue has a backlog, and its handlers compute or wait until the test ends them. From
- * Java 24 on, they run on virtual threads.
+ * A queue has a backlog, and its handlers compute or wait until the test ends them. They
+ * run on virtual threads.
  */
 @Tag("broker")
-@Tag("threads")
 class ComputingHandlersTests {
 
 	private static final int PROCESSORS = Runtime.getRuntime().availableProcessors();
@@ -86,11 +85,7 @@ class ComputingHandlersTests {
 	}
 
 	private QueueApp.Builder app(Class<?> type) {
-		// Java 21 to 23 cannot add carriers.
-		return QueueApp.of(type)
-			.with("topic", this.topic)
-			.with("other", this.otherTopic)
-			.with("kafka-queue.defaults.dispatch.mode", (Runtime.version().feature() >= 24) ? "auto" : "platform");
+		return QueueApp.of(type).with("topic", this.topic).with("other", this.otherTopic);
 	}
 
 	abstract static class Handlers implements AutoCloseable {

@@ -10,9 +10,7 @@ import javax.management.Attribute;
 import javax.management.MBeanServer;
 import javax.management.ObjectName;
 
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.RepeatedTest;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -24,7 +22,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Occupies the JVM's real carriers.
  */
-@Tag("threads")
 class SpareCarriersTests {
 
 	private final AtomicInteger begun = new AtomicInteger();
@@ -33,7 +30,6 @@ class SpareCarriersTests {
 
 	@RepeatedTest(3)
 	void threadsThatAlreadyWaitGetTheAddedCarriers() throws InterruptedException {
-		Assumptions.assumeTrue(Runtime.version().feature() >= 24, "Adding carriers needs Java 24");
 		ThreadFactory threads = QueueThreads.SHARED.virtual("occupying-");
 		int count = Runtime.getRuntime().availableProcessors() + 3;
 		List<Thread> workers = Stream.generate(() -> threads.newThread(this::compute)).limit(count).toList();
@@ -58,7 +54,6 @@ class SpareCarriersTests {
 	@ParameterizedTest
 	@ValueSource(ints = { 2, 4 })
 	void numberThatAnOperatorHasSetStays(int more) throws Exception {
-		Assumptions.assumeTrue(Runtime.version().feature() >= 24, "Adding carriers needs Java 24");
 		MBeanServer server = ManagementFactory.getPlatformMBeanServer();
 		ObjectName scheduler = new ObjectName("jdk.management:type=VirtualThreadScheduler");
 		int usual = (Integer) server.getAttribute(scheduler, "Parallelism");
