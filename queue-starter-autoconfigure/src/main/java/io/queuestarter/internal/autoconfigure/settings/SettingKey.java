@@ -89,7 +89,7 @@ public record SettingKey(String name, List<RecordComponent> path) {
 	}
 
 	private RecordComponent component() {
-		return this.path.get(this.path.size() - 1);
+		return this.path.getLast();
 	}
 
 	/**

@@ -357,7 +357,7 @@ public final class CommandStore {
 	 */
 	Optional<TopicPartition> put(List<TopicPartition> candidates, CommandMetadata.Source source, String target,
 			List<Command> added) {
-		TopicPartition last = candidates.get(candidates.size() - 1);
+		TopicPartition last = candidates.getLast();
 		for (TopicPartition partition : candidates) {
 			CommandMetadata metadata = signed(
 					at(this.known, partition).forSource(source).with(target, added, this.time.brokerNow()));

@@ -80,7 +80,7 @@ public final class BacklogWatch {
 			if (records.size() >= MIN_RECORDS) {
 				Start start = before.get(group);
 				if (start == null || records.get(0).offset() > start.lastOffset()) {
-					start = new Start(nowNanos, records.size(), records.get(records.size() - 1).offset());
+					start = new Start(nowNanos, records.size(), records.getLast().offset());
 				}
 				starts.put(group, start);
 				backlogs.add(new Backlog(records, start.nanosNeeded(records, nowNanos)));

@@ -206,7 +206,7 @@ final class BatchWorkers<T> {
 		TaskQueue<T> queue = canAddTo(batch) ? this.dispatcher.waitingTasks.next(true) : null;
 		while (queue != null) {
 			lowMarkReached |= take(queue, batch);
-			addFollowers(batch, batch.get(batch.size() - 1).task());
+			addFollowers(batch, batch.getLast().task());
 			queue = canAddTo(batch) ? this.dispatcher.waitingTasks.next(true) : null;
 		}
 		return lowMarkReached;

@@ -99,7 +99,7 @@ final class ScanStart {
 	 */
 	private Start nextStart(OutboxSession session) {
 		long now = this.time.nanoTime();
-		boolean isMarkDue = this.marks.isEmpty() || now - this.marks.get(this.marks.size() - 1).nanos() >= MARK_NANOS;
+		boolean isMarkDue = this.marks.isEmpty() || now - this.marks.getLast().nanos() >= MARK_NANOS;
 		if (!isMarkDue && !this.start.equals(Start.FIRST)) {
 			return this.start;
 		}

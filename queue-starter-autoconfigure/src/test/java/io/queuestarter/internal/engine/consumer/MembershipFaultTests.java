@@ -168,7 +168,7 @@ class MembershipFaultTests {
 				boolean first = watched.getAndSet(false);
 				return (call) -> {
 					if (first && call.name().equals("poll")) {
-						consumer.set(Thread.currentThread().getId());
+						consumer.set(Thread.currentThread().threadId());
 						polls.incrementAndGet();
 					}
 					return call.proceed();

@@ -114,7 +114,7 @@ final class Charts {
 				chart.addSeries(arm, numbers, figures);
 			}
 		}
-		if (!chart.getSeriesMap().isEmpty()) {
+		if (!chart.getSeriesCollection().isEmpty()) {
 			write(chart, file);
 		}
 	}

@@ -63,8 +63,7 @@ final class PartitionCount {
 		List<LogSpan> run = uncountedSpans().dropWhile((span) -> span.size() == 0)
 			.takeWhile((span) -> span.size() > 0)
 			.toList();
-		this.toRead = run.isEmpty() ? new LogSpan(0, 0)
-				: new LogSpan(run.get(0).start(), run.get(run.size() - 1).end());
+		this.toRead = run.isEmpty() ? new LogSpan(0, 0) : new LogSpan(run.get(0).start(), run.getLast().end());
 	}
 
 	/**

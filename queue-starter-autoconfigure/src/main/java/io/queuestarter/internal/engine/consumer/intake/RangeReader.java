@@ -125,7 +125,7 @@ public final class RangeReader {
 			ledger().skipTo(records.get(0).offset());
 		}
 		long end = this.range.end();
-		boolean isInside = records.isEmpty() || records.get(records.size() - 1).offset() < end;
+		boolean isInside = records.isEmpty() || records.getLast().offset() < end;
 		this.pending.add(isInside ? records : records.stream().filter((record) -> record.offset() < end).toList(),
 				time);
 	}

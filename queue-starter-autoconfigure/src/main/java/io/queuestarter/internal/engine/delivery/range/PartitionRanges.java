@@ -106,7 +106,7 @@ public final class PartitionRanges implements RecordHolder {
 	/** The range that has no end, and so gets the new records. */
 	public PartitionRange last() {
 		List<PartitionRange> current = this.all;
-		return current.get(current.size() - 1);
+		return current.getLast();
 	}
 
 	/** What happens to backlogs in this partition. Thread-safe. */

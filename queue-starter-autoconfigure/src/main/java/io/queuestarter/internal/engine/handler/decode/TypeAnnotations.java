@@ -30,16 +30,12 @@ final class TypeAnnotations {
 	}
 
 	private static Stream<Annotation> in(AnnotatedType type) {
-		AnnotatedType[] parts = {};
-		if (type instanceof AnnotatedParameterizedType generic) {
-			parts = generic.getAnnotatedActualTypeArguments();
-		}
-		else if (type instanceof AnnotatedWildcardType wildcard) {
-			parts = wildcard.getAnnotatedUpperBounds();
-		}
-		else if (type instanceof AnnotatedArrayType array) {
-			parts = new AnnotatedType[] { array.getAnnotatedGenericComponentType() };
-		}
+		AnnotatedType[] parts = switch (type) {
+			case AnnotatedParameterizedType generic -> generic.getAnnotatedActualTypeArguments();
+			case AnnotatedWildcardType wildcard -> wildcard.getAnnotatedUpperBounds();
+			case AnnotatedArrayType array -> new AnnotatedType[] { array.getAnnotatedGenericComponentType() };
+			default -> new AnnotatedType[0];
+		};
 		return Stream.concat(Stream.of(type.getAnnotations()), Stream.of(parts).flatMap(TypeAnnotations::in));
 	}
 

@@ -189,7 +189,7 @@ public final class PartitionStatuses {
 	}
 
 	private static void add(List<Span> spans, Span next) {
-		Span last = spans.isEmpty() ? null : spans.get(spans.size() - 1);
+		Span last = spans.isEmpty() ? null : spans.getLast();
 		if (last != null && last.last() + 1 == next.first() && last.waitsFor() == next.waitsFor()
 				&& Objects.equals(last.until(), next.until())) {
 			spans.set(spans.size() - 1, new Span(last.first(), next.last(), last.waitsFor(), last.until()));

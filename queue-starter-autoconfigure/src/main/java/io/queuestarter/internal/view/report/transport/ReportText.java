@@ -97,27 +97,23 @@ public final class ReportText {
 	}
 
 	private void put(String path, @Nullable Object value) {
-		if (value instanceof Record record) {
-			putAll(path + ".", record);
-		}
-		else if (value instanceof Map<?, ?> map) {
-			put(path, List.copyOf(map.entrySet()));
-		}
-		else if (value instanceof Map.Entry<?, ?> entry) {
-			put(path + ".key", entry.getKey());
-			put(path + ".value", entry.getValue());
-		}
-		else if (value instanceof List<?> list) {
-			for (int index = 0; index < list.size(); index++) {
-				put(path + "." + index, list.get(index));
+		switch (value) {
+			case null -> {
 			}
-			put(path, list.isEmpty() ? null : list.size());
-		}
-		else if (value instanceof Enum<?> constant) {
-			this.properties.setProperty(path, constant.name());
-		}
-		else if (value != null) {
-			this.properties.setProperty(path, value.toString());
+			case Record record -> putAll(path + ".", record);
+			case Map<?, ?> map -> put(path, List.copyOf(map.entrySet()));
+			case Map.Entry<?, ?> entry -> {
+				put(path + ".key", entry.getKey());
+				put(path + ".value", entry.getValue());
+			}
+			case List<?> list -> {
+				for (int index = 0; index < list.size(); index++) {
+					put(path + "." + index, list.get(index));
+				}
+				put(path, list.isEmpty() ? null : list.size());
+			}
+			case Enum<?> constant -> this.properties.setProperty(path, constant.name());
+			default -> this.properties.setProperty(path, value.toString());
 		}
 	}
 

@@ -46,7 +46,7 @@ public record LastHour(List<Sample> samples, @Nullable Duration catchUp, @Nullab
 		if (complete.isEmpty()) {
 			return new LastHour(all, null, problem, starts);
 		}
-		boolean isCurrent = complete.get(complete.size() - 1).equals(all.get(all.size() - 1));
+		boolean isCurrent = complete.getLast().equals(all.getLast());
 		return new LastHour((problem != null) ? all : complete, (isCurrent && !isHeld)
 				? catchUp(complete.subList(Math.max(0, complete.size() - 1 - RECENT_STEPS), complete.size())) : null,
 				problem, starts);
@@ -60,7 +60,7 @@ public record LastHour(List<Sample> samples, @Nullable Duration catchUp, @Nullab
 	 * a smaller fall gives no estimate.
 	 */
 	private static @Nullable Duration catchUp(List<Sample> recent) {
-		Sample last = recent.get(recent.size() - 1);
+		Sample last = recent.getLast();
 		Sample peak = Collections.max(recent, Comparator.comparingLong(Sample::backlog).thenComparing(Sample::time));
 		if (last.backlog() == 0) {
 			return Duration.ZERO;

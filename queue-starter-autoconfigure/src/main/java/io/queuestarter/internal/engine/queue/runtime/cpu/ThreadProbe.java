@@ -113,7 +113,7 @@ final class ThreadProbe {
 			if (state != Activity.RUNS) {
 				return state;
 			}
-			long id = this.thread.getId();
+			long id = this.thread.threadId();
 			long cpuNanos = THREADS.isThreadCpuTimeSupported() ? THREADS.getThreadCpuTime(id) : -1;
 			if (this.statFile != null && cpuNanos > 0 && cpuNanos == this.waitedAtCpuNanos) {
 				return Activity.WAITS;
