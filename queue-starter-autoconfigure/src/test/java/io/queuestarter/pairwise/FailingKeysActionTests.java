@@ -18,13 +18,18 @@ import org.springframework.boot.actuate.audit.listener.AuditApplicationEvent;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 
 import io.queuestarter.internal.actuate.answer.CommandResult;
+import io.queuestarter.internal.actuate.answer.KeyList;
 import io.queuestarter.internal.actuate.answer.KeyList.KeyAction;
 import io.queuestarter.internal.actuate.answer.KeyPlan;
+import io.queuestarter.internal.actuate.answer.Problem;
 import io.queuestarter.internal.actuate.answer.ProblemException;
 import io.queuestarter.internal.actuate.command.KeyActions;
 import io.queuestarter.internal.actuate.command.QueueAudit;
 import io.queuestarter.internal.actuate.command.QueueCommands;
+import io.queuestarter.internal.actuate.content.ContentView;
+import io.queuestarter.internal.actuate.content.GroupContents;
 import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.control.browse.search.ContentReader;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.control.commands.Commands;
 import io.queuestarter.internal.control.commands.FailingKeysCommand;
@@ -32,6 +37,7 @@ import io.queuestarter.internal.control.commands.KeyCommand;
 import io.queuestarter.internal.control.commands.KeyCommands;
 import io.queuestarter.internal.control.commands.UnconfirmedException;
 import io.queuestarter.internal.engine.admission.KeyOutcome;
+import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -47,6 +53,9 @@ class FailingKeysActionTests {
 	private static final String DEAD_LETTER = "dead-letter-failing-keys";
 
 	private final List<AuditEvent> audited = new ArrayList<>();
+
+	private Runnable onAudit = () -> {
+	};
 
 	private World world;
 
@@ -391,6 +400,32 @@ class FailingKeysActionTests {
 		assertThat(progress().finishedKeys()).isOne();
 	}
 
+	@Test
+	void otherInstanceDoesNotShowTheLastActionAsDoneOnceTheNextIsStored() {
+		start(2, 20, false);
+		assertThat(execute(SKIP, plan(SKIP)).getStatus()).isEqualTo(200);
+		this.world.send(2, (trip, number) -> trip.isPoison = true);
+		this.world.run(20_000);
+		KeyPlan next = plan(SKIP);
+		Instance other = this.world.instances.get(1);
+		List<KeyAction> shown = new ArrayList<>();
+		this.onAudit = () -> shown.addAll(keysOn(other).actions());
+
+		execute(SKIP, next);
+
+		assertThat(shown).singleElement().matches(KeyAction::running);
+	}
+
+	@Test
+	void hintForADamagedPlanAsksForNoTarget() {
+		start(2, 20, false);
+
+		WebEndpointResponse<?> answer = act(SKIP, null, plan(SKIP).planId().substring(0, 50));
+
+		assertThat(answer.getStatus()).isEqualTo(404);
+		assertThat(((Problem) answer.getBody()).hint()).contains("without planId").doesNotContain("target");
+	}
+
 	/** Every second record belongs to a failing key. */
 	private void start(int keys, int records, boolean defersEarly) {
 		this.world = new Setup().with("ordering", "key").withReports().on(2, 2).start();
@@ -420,7 +455,10 @@ class FailingKeysActionTests {
 
 	private WebEndpointResponse<?> act(String action, String target, String planId) {
 		Instance instance = this.world.instances.get(0);
-		QueueAudit audit = new QueueAudit((event) -> this.audited.add(((AuditApplicationEvent) event).getAuditEvent()));
+		QueueAudit audit = new QueueAudit((event) -> {
+			this.audited.add(((AuditApplicationEvent) event).getAuditEvent());
+			this.onAudit.run();
+		});
 		return this.world.operator.request(instance, () -> {
 			try {
 				return new KeyActions(audit, instance.reports, null).execute(instance.queue, action, planId,
@@ -430,6 +468,12 @@ class FailingKeysActionTests {
 				return ex.getProblem().response();
 			}
 		});
+	}
+
+	private static KeyList keysOn(Instance instance) {
+		Queue queue = instance.queue;
+		ContentView hidden = new ContentView(queue.id(), false, List.of(), 100, new ContentReader(queue));
+		return KeyList.of(queue, new GroupContents(queue, instance.reports.of(queue), hidden, null, null));
 	}
 
 	private KeyAction progress() {

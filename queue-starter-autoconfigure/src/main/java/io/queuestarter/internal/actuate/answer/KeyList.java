@@ -42,6 +42,11 @@ public record KeyList(List<KeyDetail> keys, int failing, long behindFailing, int
 		Instant now = queue.time().brokerNow();
 		List<Keys> reported = group.fresh().stream().map((report) -> report.status().keys()).toList();
 		KeyCommands commands = QueueControl.of(queue).commands().keyCommands();
+		KeyAction known = KeyAction.ofFailingKeys(commands.onFailingKeys(), group);
+		if (known != null && known.done() && group.problem() == null) {
+			// Another instance may just have stored the next action, which is not done.
+			QueueControl.of(queue).commands().refresh();
+		}
 		return new KeyList(
 				KeyFigures
 					.select(group.keys(), Group.OwnedKey::failingFor, (key) -> key.status().records(),

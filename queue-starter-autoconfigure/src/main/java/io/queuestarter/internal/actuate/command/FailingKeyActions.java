@@ -67,6 +67,11 @@ record FailingKeyActions(QueueAudit audit, Reports reports) {
 				"An action on all failing keys is running, by " + by + "; nothing was done.", remedy);
 	}
 
+	private static ProblemException unknownPlan(String detail) {
+		return new ProblemException("queue/unknown-plan", "No such plan", 404, detail,
+				"Send the action without planId, to get a new plan. It is valid for 10 minutes.");
+	}
+
 	/** All instances must answer, because a late one would add keys that nobody saw. */
 	private WebEndpointResponse<CommandResult> plan(Queue queue, KeyOutcome outcome, String by,
 			@Nullable KeyAction other) {
@@ -106,11 +111,10 @@ record FailingKeyActions(QueueAudit audit, Reports reports) {
 		PlanId id = PlanId.parse(planId);
 		if (id == null || !id.queue().equals(queue.id()) || id.expires().isBefore(now)
 				|| !outcome.id().equals(id.parameters().get("failing-keys"))) {
-			throw KeyActions
-				.unknownPlan("'planId' is no plan for this action and queue, is incomplete or has expired.");
+			throw unknownPlan("'planId' is no plan for this action and queue, is incomplete or has expired.");
 		}
 		if (!id.parameters().getOrDefault("valid", "").equals(keyCommands(queue).validPlans())) {
-			throw KeyActions.unknownPlan("The offsets were reset after this plan.");
+			throw unknownPlan("The offsets were reset after this plan.");
 		}
 		long planMillis = id.expires().minus(PlanId.VALIDITY).toEpochMilli();
 		String reason = request.requiredReason();
@@ -123,7 +127,7 @@ record FailingKeyActions(QueueAudit audit, Reports reports) {
 		List<Command> earlier = keyCommands(queue).onFailingKeys();
 		if (parts.isEmpty()
 				|| earlier.stream().anyMatch((part) -> FailingKeysCommand.required(part).planMillis() == planMillis)) {
-			throw KeyActions.unknownPlan("The plan has no new keys, or was executed already.");
+			throw unknownPlan("The plan has no new keys, or was executed already.");
 		}
 		// The parts that still run continue, and the others are replaced.
 		Group before = this.reports.of(queue);

@@ -305,7 +305,7 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 		}
 	}
 
-	static ProblemException unknownPlan(String detail) {
+	private static ProblemException unknownPlan(String detail) {
 		return new ProblemException("queue/unknown-plan", "No such plan", 404, detail,
 				"Send the action with a target and without planId, to get a new plan. It is valid for 10 minutes.");
 	}
