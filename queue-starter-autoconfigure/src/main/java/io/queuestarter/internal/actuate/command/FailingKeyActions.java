@@ -85,14 +85,18 @@ record FailingKeyActions(QueueAudit audit, Reports reports) {
 					"The failing keys of some partitions are unknown. " + GroupCommands.explainMissingAnswer(group),
 					"Try again when the group is stable, and all its instances have this version.");
 		}
-		List<FailingKeysCommand> parts = FailingKeysPlan.parts(queue, request,
-				group.fresh().stream().flatMap((report) -> report.status().commands().results().keySet().stream()));
+		List<String> answers = group.fresh()
+			.stream()
+			.flatMap((report) -> report.status().commands().results().keySet().stream())
+			.toList();
+		List<FailingKeysCommand> parts = FailingKeysPlan.parts(queue, request, answers);
 		int keys = parts.stream().mapToInt(FailingKeysCommand::keys).sum()
 				+ ((other != null && other.running()) ? other.keys() - other.finishedKeys() : 0);
 		long records = group.fresh().stream().mapToLong((report) -> report.status().keys().behindFailing()).sum();
 		PlanId id = new PlanId(queue.id(), now.plus(PlanId.VALIDITY),
 				Map.of("failing-keys", outcome.id(), "keys", Integer.toString(keys), "records",
-						Long.toString((keys > 0) ? Math.max(keys, records) : 0), "valid", valid, "parts",
+						Long.toString((keys > 0) ? Math.max(keys, records) : 0), "valid", valid, "topics",
+						FailingKeysPlan.topics(request, answers), "parts",
 						parts.stream().map(FailingKeysCommand::text).collect(Collectors.joining(" "))),
 				new PlanEnds(Map.of(), Map.of()));
 		return new WebEndpointResponse<>(new CommandResult(false, ONLY_A_PLAN, describe(id)));
@@ -115,6 +119,9 @@ record FailingKeyActions(QueueAudit audit, Reports reports) {
 		}
 		if (!id.parameters().getOrDefault("valid", "").equals(keyCommands(queue).validPlans())) {
 			throw unknownPlan("The offsets were reset after this plan.");
+		}
+		if (!KeyActions.hasSameTopics(queue, id)) {
+			throw unknownPlan(KeyActions.RECREATED);
 		}
 		long planMillis = id.expires().minus(PlanId.VALIDITY).toEpochMilli();
 		String reason = request.requiredReason();

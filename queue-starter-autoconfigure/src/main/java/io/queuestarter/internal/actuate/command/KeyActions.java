@@ -36,6 +36,7 @@ import io.queuestarter.internal.control.commands.KeyCommands;
 import io.queuestarter.internal.control.jobs.model.PlanEnds;
 import io.queuestarter.internal.engine.admission.KeyOutcome;
 import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.view.report.Reports;
 import io.queuestarter.internal.view.report.status.KeyStatus;
@@ -53,6 +54,8 @@ import io.queuestarter.internal.view.search.KeyScan;
  * @param browser reads the source topic
  */
 public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser browser) {
+
+	static final String RECREATED = "A topic of this plan was deleted, so its offsets may name other records.";
 
 	private static final String SKIP = RecordActions.SKIP_KEY;
 
@@ -107,6 +110,7 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 			throw new InvalidParameterException("target", target,
 					List.of("the first unfinished record of a key in a source topic, such as trips-0@1042"));
 		}
+		String topic = nameWithId(queue, partition.topic());
 		long offset = Long.parseLong(target.substring(target.lastIndexOf('@') + 1));
 		Group group = this.reports.of(queue);
 		Duration timeout = this.browser.settings().timeout();
@@ -132,10 +136,20 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 				(reported != null) ? reported.firstOffset() : offset, reported, scanner, timeout));
 		PlanId id = new PlanId(queue.id(), queue.time().brokerNow().plus(PlanId.VALIDITY),
 				Map.of("command", scan.command(outcomeOf(name)).text(), "records", Long.toString(scan.records()),
-						"estimated", Boolean.toString(scan.isEstimate())),
+						"estimated", Boolean.toString(scan.isEstimate()), "topics", topic),
 				new PlanEnds(Map.of(), Map.of()));
 		return new WebEndpointResponse<>(new CommandResult(false, FailingKeyActions.ONLY_A_PLAN,
 				describe(queue, id, scan.command(outcomeOf(name)), first, contents)));
+	}
+
+	/** Whether the topics of a plan still have their ids. Waits for the broker. */
+	static boolean hasSameTopics(Queue queue, PlanId id) {
+		return Stream.of(StringUtils.tokenizeToStringArray(id.parameters().getOrDefault("topics", ""), " "))
+			.allMatch((topic) -> topic.equals(nameWithId(queue, topic.split(":", -1)[0])));
+	}
+
+	private static String nameWithId(Queue queue, String topic) {
+		return topic + ":" + Origin.shortId(queue.cluster().topics().state(topic).identity());
 	}
 
 	private @Nullable ConsumerRecord<byte[], byte[]> read(Queue queue, TopicPartition partition, long offset) {
@@ -230,6 +244,9 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 		if (id == null || command == null || !id.queue().equals(queue.id()) || id.expires().isBefore(now)
 				|| command.outcome() != outcomeOf(name) || !queue.topics().consumes(command.partition().topic())) {
 			throw unknownPlan("'planId' is no plan for this action and queue, is incomplete or has expired.");
+		}
+		if (!hasSameTopics(queue, id)) {
+			throw unknownPlan(RECREATED);
 		}
 		Command stored = command.command(now, request.by(), request.requiredReason());
 		ConsumerRecord<byte[], byte[]> sample = this.browser

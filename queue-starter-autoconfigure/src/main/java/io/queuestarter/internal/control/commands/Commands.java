@@ -23,6 +23,7 @@ import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.cluster.ClusterException;
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
+import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.ledger.AckedSetText;
 import io.queuestarter.internal.engine.ledger.PauseMark;
 import io.queuestarter.internal.engine.queue.Directives;
@@ -179,6 +180,23 @@ public final class Commands {
 		Map<String, Integer> results = new LinkedHashMap<>(this.oneTimeCommands.results());
 		results.putAll(this.keyCommands.results());
 		return results;
+	}
+
+	/**
+	 * The short id of the source topic for which a command is stored, or empty if the
+	 * command has ended.
+	 */
+	String topicIdOf(Command command) {
+		synchronized (this.store) {
+			return this.store.metadataByPartition()
+				.values()
+				.stream()
+				.filter((metadata) -> metadata.has(command.target(), this.time.brokerNow()))
+				.flatMap((metadata) -> Stream.ofNullable(metadata.source()))
+				.map((source) -> Origin.shortId(source.identity()))
+				.findFirst()
+				.orElse("");
+		}
 	}
 
 	/** Tells the listener of a new result. */

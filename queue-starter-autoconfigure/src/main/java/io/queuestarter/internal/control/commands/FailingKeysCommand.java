@@ -145,25 +145,25 @@ public record FailingKeysCommand(KeyOutcome outcome, TopicPartition partition, l
 
 	/** The first owner has the samples in memory, even if compaction has deleted them. */
 	@Override
-	public List<KeyDirective> directives(Queue queue, Command stored, LetterScanner scanner) {
+	public List<KeyDirective> directives(Queue queue, Command stored, String topicId, LetterScanner scanner) {
 		List<KeyDirective> directives = new ArrayList<>();
 		NavigableSet<Long> unknown = new TreeSet<>(this.samples);
 		OpenRecords records = queue.recordsOf(this.partition);
 		for (Delivery first : (records != null) ? records.failingKeys() : List.<Delivery>of()) {
 			if (first.timestamp() <= this.latestMillis && unknown.remove(first.offset())) {
-				directives.add(directive(stored, Objects.requireNonNull(first.orderKey()), first.context().lane(),
-						first.offset()));
+				directives.add(directive(stored, topicId, Objects.requireNonNull(first.orderKey()),
+						first.context().lane(), first.offset()));
 			}
 		}
 		read(unknown, scanner,
-				(sample) -> directives.add(directive(stored, DeliveryOrder.keyOf(this.partition, sample.key()),
+				(sample) -> directives.add(directive(stored, topicId, DeliveryOrder.keyOf(this.partition, sample.key()),
 						queue.settings().lanes().rules().of(sample.headers()).lane(), sample.offset())));
 		return directives;
 	}
 
-	private KeyDirective directive(Command stored, Object orderKey, String lane, long firstOffset) {
-		return new KeyDirective(this.partition, orderKey, lane, firstOffset, this.lastOffset, this.latestMillis,
-				this.planMillis, this.outcome, stored.operatorAction(), describe(stored));
+	private KeyDirective directive(Command stored, String topicId, Object orderKey, String lane, long firstOffset) {
+		return new KeyDirective(this.partition, topicId, orderKey, lane, firstOffset, this.lastOffset,
+				this.latestMillis, this.planMillis, this.outcome, stored.operatorAction(), describe(stored));
 	}
 
 	private void read(NavigableSet<Long> unread, LetterScanner scanner,

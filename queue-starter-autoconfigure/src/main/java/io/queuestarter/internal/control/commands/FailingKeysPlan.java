@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.admin.OffsetSpec;
@@ -49,23 +50,36 @@ public final class FailingKeysPlan {
 				.sorted()
 				.toList();
 			if (!offsets.isEmpty()) {
-				results.put(request.id() + " " + records.partition() + " " + OffsetsText.write(offsets),
-						offsets.size());
+				results.put(request.id() + " " + records.partition() + " " + OffsetsText.write(offsets) + " "
+						+ records.topicId(), offsets.size());
 			}
 		}
 		return results;
 	}
 
 	/**
+	 * The topics from which the instances have polled those records, each as
+	 * {@code name:shortId}. An instance may not have noticed yet that one was recreated.
+	 */
+	public static String topics(Command request, List<String> resultIds) {
+		return answers(request, resultIds)
+			.map((fields) -> Objects.requireNonNull(Command.partitionOf(fields[2])).topic() + ":" + fields[4])
+			.distinct()
+			.collect(Collectors.joining(" "));
+	}
+
+	private static Stream<String[]> answers(Command request, List<String> resultIds) {
+		return resultIds.stream().filter((id) -> id.startsWith(request.id() + " ")).map((id) -> id.split(" ", -1));
+	}
+
+	/**
 	 * The commands for the keys that the instances have answered with, up to the present
 	 * ends of their partitions. Waits for the broker.
 	 */
-	public static List<FailingKeysCommand> parts(Queue queue, Command request, Stream<String> resultIds) {
+	public static List<FailingKeysCommand> parts(Queue queue, Command request, List<String> resultIds) {
 		Map<TopicPartition, List<Long>> failing = new LinkedHashMap<>();
-		resultIds.filter((id) -> id.startsWith(request.id() + " "))
-			.map((id) -> id.split(" ", -1))
-			.forEach((fields) -> failing.put(Objects.requireNonNull(Command.partitionOf(fields[2])),
-					OffsetsText.read(fields[3])));
+		answers(request, resultIds).forEach((fields) -> failing
+			.put(Objects.requireNonNull(Command.partitionOf(fields[2])), OffsetsText.read(fields[3])));
 		if (failing.isEmpty()) {
 			return List.of();
 		}

@@ -98,12 +98,12 @@ public record KeyCommand(KeyOutcome outcome, TopicPartition partition, long firs
 	}
 
 	@Override
-	public List<KeyDirective> directives(Queue queue, Command stored, LetterScanner scanner) {
+	public List<KeyDirective> directives(Queue queue, Command stored, String topicId, LetterScanner scanner) {
 		ConsumerRecord<byte[], byte[]> sample = readSample(scanner, READ_TIMEOUT);
 		if (sample == null) {
 			return List.of();
 		}
-		return List.of(new KeyDirective(this.partition, DeliveryOrder.keyOf(this.partition, sample.key()),
+		return List.of(new KeyDirective(this.partition, topicId, DeliveryOrder.keyOf(this.partition, sample.key()),
 				queue.settings().lanes().rules().of(sample.headers()).lane(), this.firstOffset, this.lastOffset,
 				this.latestMillis, this.latestMillis, this.outcome, stored.operatorAction(), describe(stored)));
 	}

@@ -293,8 +293,9 @@ public final class KeyCommands {
 	}
 
 	private void readKeys(Run run) {
+		String topicId = this.commands.topicIdOf(run.stored);
 		try (LetterScanner scanner = LetterScanner.open(ReadAccess.of(this.queue), this.queue.time()::nanoTime)) {
-			List<KeyEnding> endings = run.command.directives(this.queue, run.stored, scanner)
+			List<KeyEnding> endings = run.command.directives(this.queue, run.stored, topicId, scanner)
 				.stream()
 				.map((directive) -> new KeyEnding(directive, this.queue.time().nanoTime()))
 				.toList();

@@ -27,8 +27,9 @@ sealed interface KeysCommand permits KeyCommand, FailingKeysCommand {
 	/**
 	 * Finds the keys that its samples have, and returns a directive for each. A sample
 	 * that is deleted has none. Waits for the broker.
+	 * @param topicId the short id of the topic for which it is stored
 	 */
-	List<KeyDirective> directives(Queue queue, Command stored, LetterScanner scanner);
+	List<KeyDirective> directives(Queue queue, Command stored, String topicId, LetterScanner scanner);
 
 	/** The partition in the target of such a command, or null for another target. */
 	static @Nullable TopicPartition partitionOf(String target) {

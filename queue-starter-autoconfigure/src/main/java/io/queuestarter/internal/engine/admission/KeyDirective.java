@@ -14,6 +14,8 @@ import io.queuestarter.internal.engine.journal.OperatorAction;
  * offsets of a source partition. Copies in other topics are never covered, so a dead
  * letter can be merged at once.
  *
+ * @param topicId the short id of its topic. It spares the records of a recreated topic,
+ * which may be copies with the old timestamps
  * @param orderKey the key by which the queue orders the records
  * @param lane the lane, because the same key has its own order in each
  * @param latestMillis the latest timestamp of a covered record. It spares new records
@@ -22,14 +24,15 @@ import io.queuestarter.internal.engine.journal.OperatorAction;
  * @param action who has ordered it, and why
  * @param why the text for dead letters and cancelled attempts
  */
-public record KeyDirective(TopicPartition partition, Object orderKey, String lane, long firstOffset, long lastOffset,
-		long latestMillis, long dueMillis, KeyOutcome outcome, OperatorAction action, String why) {
+public record KeyDirective(TopicPartition partition, String topicId, Object orderKey, String lane, long firstOffset,
+		long lastOffset, long latestMillis, long dueMillis, KeyOutcome outcome, OperatorAction action, String why) {
 
 	/** Whether it applies to a record that has its order key. */
 	boolean covers(Delivery delivery, ConsumerRecord<byte[], byte[]> record, TimeSource time) {
-		return isInReach(delivery) && delivery.offset() >= this.firstOffset
-				&& DeliveryOrder.isExactly(this.orderKey, record.key()) && record.timestamp() <= this.latestMillis
-				&& Schedule.dueMillis(record, time) <= this.dueMillis;
+		String polledFrom = delivery.range().ranges().topicId();
+		return isInReach(delivery) && (polledFrom.isEmpty() || polledFrom.equals(this.topicId))
+				&& delivery.offset() >= this.firstOffset && DeliveryOrder.isExactly(this.orderKey, record.key())
+				&& record.timestamp() <= this.latestMillis && Schedule.dueMillis(record, time) <= this.dueMillis;
 	}
 
 	/** Whether a record is in its partition and lane, and not beyond its last offset. */

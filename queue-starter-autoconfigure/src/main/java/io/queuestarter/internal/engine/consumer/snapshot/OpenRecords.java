@@ -61,6 +61,11 @@ public final class OpenRecords {
 		return this.last.partition();
 	}
 
+	/** Short id of the topic from which the records were polled, or empty if unknown. */
+	public String topicId() {
+		return this.ranges.topicId();
+	}
+
 	/**
 	 * Whether records are held back by the search for a record that crashes the process.
 	 */
