@@ -128,7 +128,7 @@ public final class KeyCommands {
 	 * the broker.
 	 */
 	public void offsetsWereReset(Collection<TopicPartition> partitions) {
-		if (!partitions.isEmpty() && this.queue.settings().properties().isOrdered()) {
+		if (!partitions.isEmpty()) {
 			this.resetUnread.addAll(partitions);
 			this.commands.apply();
 		}
