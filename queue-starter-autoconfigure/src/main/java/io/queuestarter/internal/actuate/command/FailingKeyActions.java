@@ -129,7 +129,8 @@ record FailingKeyActions(QueueAudit audit, Reports reports) {
 		List<Command> parts = Stream.of(id.parameters().getOrDefault("parts", "").split(" ", -1))
 			.flatMap((text) -> Stream.ofNullable(FailingKeysCommand.parse(outcome, text)))
 			.filter((part) -> queue.topics().consumes(part.partition().topic()))
-			.map((part) -> part.withoutRecovered(commits.get(part.partition())).command(now, request.by(), reason))
+			.map((part) -> part.withoutRecovered(queue, commits.get(part.partition()))
+				.command(now, request.by(), reason))
 			.toList();
 		List<Command> earlier = keyCommands(queue).onFailingKeys();
 		if (parts.isEmpty()

@@ -2,6 +2,7 @@ package io.queuestarter.internal.control.commands;
 
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -22,15 +23,17 @@ import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.internal.control.browse.scan.BrowseException;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
+import io.queuestarter.internal.control.browse.scan.ReadAccess;
 import io.queuestarter.internal.control.browse.scan.Scan;
 import io.queuestarter.internal.engine.admission.KeyDirective;
 import io.queuestarter.internal.engine.admission.KeyOutcome;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
+import io.queuestarter.internal.engine.delivery.Digests;
+import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
-import io.queuestarter.internal.engine.ledger.DeferredKey;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
@@ -116,20 +119,39 @@ public record FailingKeysCommand(KeyOutcome outcome, TopicPartition partition, l
 
 	/**
 	 * Spares the keys whose failing record has ended since the plan. The group's commit
-	 * tells that even while the partition moves.
+	 * tells that even while the partition moves. May wait for the broker.
 	 */
-	public FailingKeysCommand withoutRecovered(@Nullable OffsetAndMetadata commit) {
+	public FailingKeysCommand withoutRecovered(Queue queue, @Nullable OffsetAndMetadata commit) {
 		if (commit == null) {
 			return this;
 		}
 		AckedSet acked = AckedSetCodec.decode(commit.offset(), commit.metadata()).orElse(AckedSet.EMPTY);
-		// A commit lists the records of a deferred key as settled, also its first.
-		Set<Long> deferred = acked.deferred().stream().map(DeferredKey::from).collect(Collectors.toSet());
-		List<Long> failing = this.samples.stream()
-			.filter((offset) -> deferred.contains(offset)
-					|| (offset >= commit.offset() && !acked.settled().contains(offset)))
-			.toList();
-		return with(this.samples.size() - failing.size(), failing);
+		Set<Long> ended = this.samples.stream()
+			.filter((offset) -> offset < commit.offset() || acked.settled().contains(offset))
+			.collect(Collectors.toCollection(HashSet::new));
+		// A commit lists the records of a deferred key as settled, so only the key of
+		// such
+		// a sample tells. If the sample is deleted, the owner decides.
+		NavigableSet<Long> unknown = ended.stream()
+			.filter((offset) -> acked.deferred().stream().anyMatch((key) -> key.from() <= offset))
+			.collect(Collectors.toCollection(TreeSet::new));
+		ended.removeAll(unknown);
+		if (!unknown.isEmpty()) {
+			try (LetterScanner scanner = LetterScanner.open(ReadAccess.of(queue), queue.time()::nanoTime)) {
+				read(unknown, scanner, (sample) -> {
+					if (!isDeferred(sample, acked)) {
+						ended.add(sample.offset());
+					}
+				});
+			}
+		}
+		return with(ended.size(), this.samples.stream().filter((offset) -> !ended.contains(offset)).toList());
+	}
+
+	private static boolean isDeferred(ConsumerRecord<byte[], byte[]> sample, AckedSet acked) {
+		long digest = Digests.ofKey(sample.key());
+		return !Schedule.hasHeader(sample)
+				&& acked.deferred().stream().anyMatch((key) -> key.digest() == digest && key.from() <= sample.offset());
 	}
 
 	private FailingKeysCommand with(int moreFinished, List<Long> remaining) {
