@@ -100,7 +100,7 @@ final class Instance {
 
 	Reports reports;
 
-	private DeadLetterBrowser browser;
+	DeadLetterBrowser browser;
 
 	/** Until then it may not know the latest commands. */
 	long learnsUntil = -1;
