@@ -129,9 +129,8 @@ public record FailingKeysCommand(KeyOutcome outcome, TopicPartition partition, l
 		Set<Long> ended = this.samples.stream()
 			.filter((offset) -> offset < commit.offset() || acked.settled().contains(offset))
 			.collect(Collectors.toCollection(HashSet::new));
-		// A commit lists the records of a deferred key as settled, so only the key of
-		// such
-		// a sample tells. If the sample is deleted, the owner decides.
+		// A commit lists the records of a deferred key as settled, so only a sample's
+		// key tells whether it has ended. If the sample is deleted, the owner decides.
 		NavigableSet<Long> unknown = ended.stream()
 			.filter((offset) -> acked.deferred().stream().anyMatch((key) -> key.from() <= offset))
 			.collect(Collectors.toCollection(TreeSet::new));
