@@ -14,4 +14,8 @@
 	<suppress files="(Application|ArchitectureTests)\.java$" checks="SpringHideUtilityClassConstructor" />
 	<!-- Their packages are described in the other source folders -->
 	<suppress files="[\\/]src[\\/]test[\\/]clients[\\/]" checks="JavadocPackage" />
+	<!-- Spring Boot 3 knows an optional parameter only by Spring's own annotation -->
+	<suppress files="Queue(s|Dlq|Jobs|Search)Endpoint\.java$" checks="SpringNullability" />
+	<!-- Older than this rule -->
+	<suppress files="[\\/](Checker|DeadLetterActions|DecodedPage|DroppedFields|ElementValidation|FieldNames|LetterPage|OrderedResult|OriginalBytes|PayloadAccess|QueueDlqEndpoint|TypedText)Tests\.java$" checks="SpringAnnotationAttributeConciseValue" />
 </suppressions>
