@@ -16,7 +16,6 @@ import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DuplicateKeyException;
 import org.springframework.dao.RecoverableDataAccessException;
-import org.springframework.jdbc.BadSqlGrammarException;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -230,7 +229,7 @@ final class InboxCall {
 
 	/** Whether a write was refused because of the connection's role or read-only mode. */
 	private static boolean isForbidden(DataAccessException error) {
-		return error instanceof BadSqlGrammarException || TableCheck.isDenied(error) || isReadOnly(error);
+		return TableCheck.isUnusable(error) || isReadOnly(error);
 	}
 
 	private static boolean isReadOnly(DataAccessException error) {

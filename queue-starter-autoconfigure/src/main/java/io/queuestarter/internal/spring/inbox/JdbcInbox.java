@@ -17,7 +17,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DuplicateKeyException;
-import org.springframework.jdbc.BadSqlGrammarException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.CannotCreateTransactionException;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -155,7 +154,7 @@ public final class JdbcInbox implements QueueInbox {
 			return true;
 		}
 		catch (DataAccessException ex) {
-			if (!(ex instanceof BadSqlGrammarException) && !TableCheck.isDenied(ex)) {
+			if (!TableCheck.isUnusable(ex)) {
 				throw ex;
 			}
 			if (wasResolving) {

@@ -10,9 +10,11 @@ import javax.sql.DataSource;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.core.NestedRuntimeException;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.NonTransientDataAccessException;
 import org.springframework.dao.NonTransientDataAccessResourceException;
+import org.springframework.jdbc.BadSqlGrammarException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
@@ -78,8 +80,27 @@ public record TableCheck(DataSource database, String table, String values) {
 		}
 	}
 
-	/** Whether a statement has failed for lack of a grant. */
-	public static boolean isDenied(DataAccessException error) {
+	/** The result of a query, or false if its table is missing or denied. */
+	public static boolean ifUsable(BooleanSupplier query) {
+		try {
+			return query.getAsBoolean();
+		}
+		catch (DataAccessException ex) {
+			if (!isUnusable(ex)) {
+				throw ex;
+			}
+			LOGGER.debug("A table is missing, or belongs to another role", ex);
+			return false;
+		}
+	}
+
+	/** Whether a statement has failed for lack of a table, a column or a grant. */
+	public static boolean isUnusable(NestedRuntimeException error) {
+		return error instanceof BadSqlGrammarException || isDenied(error);
+	}
+
+	/** The type of exception for a missing grant depends on the version of Spring. */
+	private static boolean isDenied(NestedRuntimeException error) {
 		return error.getMostSpecificCause() instanceof SQLException cause
 				&& (DENIED_STATES.contains(String.valueOf(cause.getSQLState()))
 						|| DENIED_CODES.contains(cause.getErrorCode()));

@@ -8,7 +8,6 @@ import java.util.Objects;
 import java.util.Optional;
 
 import org.jspecify.annotations.Nullable;
-import org.springframework.jdbc.BadSqlGrammarException;
 import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.jdbc.core.JdbcTemplate;
 
@@ -70,13 +69,7 @@ public final class Tables {
 	}
 
 	public static boolean isReadable(JdbcTemplate jdbc, String table) {
-		try {
-			jdbc.queryForList("SELECT id FROM " + table + " WHERE 1 = 0");
-			return true;
-		}
-		catch (BadSqlGrammarException ex) {
-			return false;
-		}
+		return TableCheck.ifUsable(() -> jdbc.queryForList("SELECT id FROM " + table + " WHERE 1 = 0").isEmpty());
 	}
 
 }

@@ -25,7 +25,6 @@ import org.slf4j.LoggerFactory;
 import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DataAccessResourceFailureException;
-import org.springframework.jdbc.BadSqlGrammarException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.TransactionException;
 
@@ -101,7 +100,7 @@ public final class OutboxTable {
 			}
 			// Startup continues without the database, unless the SQL is wrong or the
 			// table must be created now. A lock conflict never fails it.
-			if (ex instanceof BadSqlGrammarException || (mustCreate && !(ex instanceof ConcurrencyFailureException))) {
+			if (TableCheck.isUnusable(ex) || (mustCreate && !(ex instanceof ConcurrencyFailureException))) {
 				throw ex;
 			}
 			LOGGER.warn("The database is not available, so the table of the outbox is checked later: {}",

@@ -8,9 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.support.DataAccessUtils;
-import org.springframework.jdbc.BadSqlGrammarException;
 
 import io.queuestarter.internal.base.log.Text;
+import io.queuestarter.internal.spring.jdbc.TableCheck;
 import io.queuestarter.internal.spring.jdbc.Tables;
 
 /**
@@ -146,17 +146,12 @@ final class StrandedRows {
 	}
 
 	private boolean hasRows(String other) {
-		try {
-			return !this.table
-				.inTransaction((session) -> session.jdbc()
-					.queryForList("SELECT id FROM " + other + " WHERE service = ? AND send_at IS NOT NULL LIMIT 1",
-							this.table.service()))
-				.isEmpty();
-		}
-		catch (BadSqlGrammarException ex) {
-			LOGGER.debug("{} belongs to another role", other, ex);
-			return false;
-		}
+		return TableCheck.ifUsable(
+				() -> !this.table
+					.inTransaction((session) -> session.jdbc()
+						.queryForList("SELECT id FROM " + other + " WHERE service = ? AND send_at IS NOT NULL LIMIT 1",
+								this.table.service()))
+					.isEmpty());
 	}
 
 	/** A number of rows that nobody sends, and their description with the cure. */

@@ -193,6 +193,23 @@ class OutboxDatabaseTests {
 		});
 	}
 
+	@Test
+	void outboxTableOfAnotherRoleIsPassedOver() {
+		String url = Database.postgres();
+		OutboxWithoutBroker owner = new OutboxWithoutBroker(pool(url, 1));
+		String user = "u" + Long.toHexString(System.nanoTime());
+		owner.jdbc.execute("CREATE USER " + user + "; GRANT ALL ON kafka_queue_outbox TO " + user
+				+ "; CREATE SCHEMA foreign_app; CREATE TABLE foreign_app.kafka_queue_outbox"
+				+ " (LIKE kafka_queue_outbox INCLUDING ALL)"
+				+ "; INSERT INTO foreign_app.kafka_queue_outbox (id, service, send_at) VALUES ('old', 'shop', 0)");
+		DataSource limited = new DriverManagerDataSource(url.replaceAll("user=\\w+", "user=" + user));
+
+		try (LogLines log = LogLines.of(OutboxWatch.class.getName(), Level.WARN)) {
+			new StrandedRows(new OutboxTable(limited, "shop")).warnOfOtherSchemas();
+			assertThat(log.texts(Level.WARN)).isEmpty();
+		}
+	}
+
 	/** MySQL sorts in a buffer of 256 KB. */
 	@Test
 	void largestRowsAreClaimedOnMySql() {
