@@ -872,7 +872,7 @@
 		<profile>
 			<id>boot-4.1</id>
 			<properties>
-				<spring-boot.version>4.1.4</spring-boot.version>
+				<spring-boot.version>4.1.3</spring-boot.version>
 				<kafka.version>4.2.2</kafka.version>
 				<kotlin.version>2.3.21</kotlin.version>
 			</properties>
