@@ -13,7 +13,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-import io.queuestarter.internal.control.browse.search.LetterFilter;
+import io.queuestarter.internal.control.browse.search.LetterFilters;
 import io.queuestarter.internal.view.search.Query;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -131,7 +131,7 @@ class RemoteTierTests {
 	private long millisToFind(String key) {
 		long start = this.world.millis();
 		assertThat(this.world.instances.get(0)
-			.search(new Query(LetterFilter.parse(Map.of("key", key)), null, false, false))).isNotEmpty();
+			.search(new Query(LetterFilters.parse(Map.of("key", key)), null, false, false))).isNotEmpty();
 		return this.world.millis() - start;
 	}
 

@@ -16,7 +16,7 @@ import org.springframework.context.annotation.Configuration;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.internal.control.Queues;
-import io.queuestarter.internal.control.browse.search.LetterFilter;
+import io.queuestarter.internal.control.browse.search.LetterFilters;
 import io.queuestarter.internal.control.jobs.DeadLetterJobs;
 import io.queuestarter.internal.control.jobs.JobRunningException;
 import io.queuestarter.internal.control.jobs.model.JobAction;
@@ -47,7 +47,7 @@ public class MergeWorker {
 	private static ConfigurableApplicationContext merge(String[] args) {
 		ConfigurableApplicationContext context = SpringApplication.run(MergeWorker.class, args);
 		DeadLetterJobs jobs = context.getBean(DeadLetterJobs.class);
-		JobRequest request = new JobRequest(JobAction.MERGE, LetterFilter.parse(Map.of("exception", WANTED)),
+		JobRequest request = new JobRequest(JobAction.MERGE, LetterFilters.parse(Map.of("exception", WANTED)),
 				JobTarget.HANDLER, RATE, Long.MAX_VALUE, null, null, "test", "to be killed");
 		// The broker may not have missed the process yet that was killed.
 		Awaitility.await()

@@ -37,14 +37,14 @@ public record JobFilterMask(Supplier<Queues> queues,
 	}
 
 	private @Nullable Object shown(@Nullable Object answer, @Nullable SecurityContext user) {
-		if (answer instanceof QueueJobsEndpoint.JobList list) {
-			return new QueueJobsEndpoint.JobList(list.instance(),
+		return switch (answer) {
+			case QueueJobsEndpoint.JobList list -> new QueueJobsEndpoint.JobList(list.instance(),
 					list.jobs().stream().map((job) -> masked(job, user)).toList(), list.age(), list.problem());
-		}
-		if (answer instanceof WebEndpointResponse<?> response && response.getBody() instanceof JobView job) {
-			return new WebEndpointResponse<>(masked(job, user), response.getStatus());
-		}
-		return (answer instanceof JobView job) ? masked(job, user) : answer;
+			case WebEndpointResponse<?> response when response.getBody() instanceof JobView job ->
+				new WebEndpointResponse<>(masked(job, user), response.getStatus());
+			case JobView job -> masked(job, user);
+			case null, default -> answer;
+		};
 	}
 
 	private JobView masked(JobView job, @Nullable SecurityContext user) {

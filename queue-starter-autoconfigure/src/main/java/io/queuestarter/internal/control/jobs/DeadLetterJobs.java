@@ -2,7 +2,6 @@ package io.queuestarter.internal.control.jobs;
 
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -243,8 +242,7 @@ public final class DeadLetterJobs implements SmartLifecycle {
 		synchronized (this) {
 			known = new ArrayList<>(this.jobs.values());
 		}
-		Collections.reverse(known);
-		return known.stream().map(Job::view).toList();
+		return known.reversed().stream().map(Job::view).toList();
 	}
 
 	@Override

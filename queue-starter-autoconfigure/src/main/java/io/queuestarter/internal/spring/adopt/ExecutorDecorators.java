@@ -35,22 +35,16 @@ record ExecutorDecorators(List<TaskDecorator> decorators, boolean isComplete) {
 		if (executor == null || executor.getClass() == VirtualThreadTaskExecutor.class) {
 			return new ExecutorDecorators(List.of(), true);
 		}
-		if (executor instanceof SimpleAsyncTaskExecutor simple) {
-			return of(PrivateField.SIMPLE_DECORATOR, simple,
+		return switch (executor) {
+			case SimpleAsyncTaskExecutor simple -> of(PrivateField.SIMPLE_DECORATOR, simple,
 					simple.getClass() == SimpleAsyncTaskExecutor.class && simple.getThreadFactory() == null);
-		}
-		if (executor instanceof ThreadPoolTaskExecutor pool) {
-			return of(PrivateField.POOL_DECORATOR, pool,
+			case ThreadPoolTaskExecutor pool -> of(PrivateField.POOL_DECORATOR, pool,
 					pool.getClass() == ThreadPoolTaskExecutor.class && pool.equals(PrivateField.POOL_THREADS.of(pool)));
-		}
-		if (executor instanceof ConcurrentTaskExecutor) {
-			return of(PrivateField.CONCURRENT_DECORATOR, executor, false);
-		}
-		if (executor instanceof TaskExecutorAdapter) {
-			return of(PrivateField.ADAPTER_DECORATOR, executor, false);
-		}
-		return executor.getClass().getName().equals(SECURITY_EXECUTOR) ? ofSecurity(executor)
-				: new ExecutorDecorators(List.of(), false);
+			case ConcurrentTaskExecutor concurrent -> of(PrivateField.CONCURRENT_DECORATOR, concurrent, false);
+			case TaskExecutorAdapter adapter -> of(PrivateField.ADAPTER_DECORATOR, adapter, false);
+			default -> executor.getClass().getName().equals(SECURITY_EXECUTOR) ? ofSecurity(executor)
+					: new ExecutorDecorators(List.of(), false);
+		};
 	}
 
 	private static ExecutorDecorators of(PrivateField field, Object executor, boolean isComplete) {

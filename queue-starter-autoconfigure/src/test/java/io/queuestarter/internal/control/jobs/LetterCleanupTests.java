@@ -18,7 +18,7 @@ import org.springframework.kafka.support.KafkaHeaders;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
 import io.queuestarter.internal.control.browse.count.SourceOverview;
 import io.queuestarter.internal.control.browse.scan.LetterSource;
-import io.queuestarter.internal.control.browse.search.LetterFilter;
+import io.queuestarter.internal.control.browse.search.LetterFilters;
 import io.queuestarter.internal.control.jobs.model.JobAction;
 import io.queuestarter.internal.control.jobs.model.JobRequest;
 import io.queuestarter.internal.control.jobs.model.JobStatus;
@@ -147,7 +147,7 @@ class LetterCleanupTests {
 		DeadLetterJobs jobs = app.bean(DeadLetterJobs.class);
 		String id = jobs
 			.start(app.queue(Charges.ID),
-					new JobRequest(JobAction.PURGE, LetterFilter.parse(Map.of("key", "done")), JobTarget.HANDLER, 0,
+					new JobRequest(JobAction.PURGE, LetterFilters.parse(Map.of("key", "done")), JobTarget.HANDLER, 0,
 							Long.MAX_VALUE, null, null, "ops", "INC-7"))
 			.id();
 		QueueApp.eventually().until(() -> jobs.find(id).orElseThrow().status() == JobStatus.COMPLETED);

@@ -42,6 +42,7 @@ import io.queuestarter.internal.control.browse.resolved.Resolved;
 import io.queuestarter.internal.control.browse.scan.LetterSource;
 import io.queuestarter.internal.control.browse.scan.ReadAccess;
 import io.queuestarter.internal.control.browse.search.LetterFilter;
+import io.queuestarter.internal.control.browse.search.LetterFilters;
 import io.queuestarter.internal.control.jobs.lock.JobLock;
 import io.queuestarter.internal.control.jobs.model.Edit;
 import io.queuestarter.internal.control.jobs.model.JobAction;
@@ -83,7 +84,7 @@ class MergeFaultTests {
 		letters(topic, 6, "order-");
 
 		try (QueueApp app = app(topic).start()) {
-			merge(app, LetterFilter.parse(Map.of("offsets", "0@3-5")));
+			merge(app, LetterFilters.parse(Map.of("offsets", "0@3-5")));
 			JobRequest request = new JobRequest(JobAction.PURGE, LetterFilter.NONE, JobTarget.HANDLER, 0,
 					Long.MAX_VALUE, null, new PlanEnds(Map.of(new TopicPartition(topic + "-dlq", 0), 3L), Map.of()),
 					"ana", "INC-7");
@@ -454,7 +455,7 @@ class MergeFaultTests {
 	}
 
 	private static void replayFirst(QueueApp app, JobTarget target, Edit edit) {
-		JobRequest request = new JobRequest(JobAction.REPLAY, LetterFilter.parse(Map.of("offsets", "0@0")), target, 0,
+		JobRequest request = new JobRequest(JobAction.REPLAY, LetterFilters.parse(Map.of("offsets", "0@0")), target, 0,
 				1, edit, null, "ana", "INC-7");
 		await(app, app.bean(DeadLetterJobs.class).start(app.queue("fault"), request).id());
 	}

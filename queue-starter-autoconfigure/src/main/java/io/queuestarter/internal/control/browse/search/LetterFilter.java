@@ -77,15 +77,6 @@ public final class LetterFilter {
 	}
 
 	/**
-	 * Parses conditions for a queue without lanes.
-	 * @throws InvalidParameterException if a name is unknown or a value is invalid
-	 * @see #parse(Map, ContextRules, ContentSearch)
-	 */
-	public static LetterFilter parse(Map<String, ? extends @Nullable String> parameters) {
-		return parse(parameters, ContextRules.NONE, new ContentSearch(null, null));
-	}
-
-	/**
 	 * Parses conditions. Blank values are ignored.
 	 * @param parameters values by name of the condition; see {@link #PARAMETERS}
 	 * @param rules determine the lane of a dead letter from its headers

@@ -109,22 +109,15 @@ record ElementValidation(MethodParameter parameter, List<Object> groups, boolean
 
 	/** Returns null if the value is no container. */
 	private static @Nullable Collection<?> contentsOf(Object value) {
-		if (value instanceof Message<?> message) {
-			return List.of(message.getPayload());
-		}
-		if (value instanceof ConsumerRecord<?, ?> record) {
-			return Collections.singleton(record.value());
-		}
-		if (value instanceof Optional<?> optional) {
-			return optional.stream().toList();
-		}
-		if (value instanceof Map<?, ?> map) {
-			return map.values();
-		}
-		if (value instanceof Object[] array) {
-			return Arrays.asList(array);
-		}
-		return (value instanceof Collection<?> collection) ? collection : null;
+		return switch (value) {
+			case Message<?> message -> List.of(message.getPayload());
+			case ConsumerRecord<?, ?> record -> Collections.singleton(record.value());
+			case Optional<?> optional -> optional.stream().toList();
+			case Map<?, ?> map -> map.values();
+			case Object[] array -> Arrays.asList(array);
+			case Collection<?> collection -> collection;
+			case null, default -> null;
+		};
 	}
 
 }

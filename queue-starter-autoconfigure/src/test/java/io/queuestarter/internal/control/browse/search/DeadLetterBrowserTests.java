@@ -111,7 +111,7 @@ class DeadLetterBrowserTests {
 		String cursor = "newest";
 		while (cursor != null) {
 			LetterPage<Long> page = this.browser.search(source(topic),
-					new LetterSearch(LetterFilter.parse(Map.of("key", "wanted")), false, limit, cursor),
+					new LetterSearch(LetterFilters.parse(Map.of("key", "wanted")), false, limit, cursor),
 					(letter, resolved) -> letter.record().timestamp() - start);
 			found.addAll(page.records());
 			cursor = page.nextCursor();
@@ -141,7 +141,7 @@ class DeadLetterBrowserTests {
 		String topic = Broker.newTopic("browse-scan", 2);
 		Broker.sendNumbers(topic, 2, 20);
 		DeadLetterBrowser narrow = browser(new SearchSettings(15, Duration.ofSeconds(10), 20));
-		LetterFilter none = LetterFilter.parse(Map.of("key", "nobody"));
+		LetterFilter none = LetterFilters.parse(Map.of("key", "nobody"));
 
 		LetterPage<String> first = narrow.search(source(topic), new LetterSearch(none, false, 5, null), this::place);
 		LetterPage<String> second = narrow.search(source(topic), new LetterSearch(none, false, 5, first.nextCursor()),
@@ -246,7 +246,7 @@ class DeadLetterBrowserTests {
 		String topic = Broker.newTopic("browse-named", 2);
 		Broker.sendNumbers(topic, 2, 200);
 
-		LetterPage<String> page = search(topic, LetterFilter.parse(Map.of("offsets", "0@88,0@90-92,1@5")), 20, null);
+		LetterPage<String> page = search(topic, LetterFilters.parse(Map.of("offsets", "0@88,0@90-92,1@5")), 20, null);
 
 		assertThat(page.records()).containsExactlyInAnyOrder("0@88", "0@90", "0@91", "0@92", "1@5");
 		assertThat(page.scanned()).isEqualTo(6);
@@ -261,7 +261,7 @@ class DeadLetterBrowserTests {
 		}
 
 		LetterPage<String> page = search(topic,
-				LetterFilter.parse(Map.of("from", "1970-01-01T00:00:07Z", "to", "1970-01-01T00:00:09Z")), 20, null);
+				LetterFilters.parse(Map.of("from", "1970-01-01T00:00:07Z", "to", "1970-01-01T00:00:09Z")), 20, null);
 
 		assertThat(page.records()).containsExactly("0@7", "0@8");
 		assertThat(page.scanned()).isEqualTo(3);

@@ -30,8 +30,8 @@ class LetterFilterTests {
 		Map<String, String> blank = new HashMap<>(Map.of("exception", " ", "offsets", ""));
 		blank.put("key", null);
 
-		assertThat(LetterFilter.parse(blank).matches(Letters.letter().make())).isTrue();
-		assertThat(LetterFilter.parse(blank).parsedValues()).isEmpty();
+		assertThat(LetterFilters.parse(blank).matches(Letters.letter().make())).isTrue();
+		assertThat(LetterFilters.parse(blank).parsedValues()).isEmpty();
 	}
 
 	@ParameterizedTest
@@ -104,7 +104,7 @@ class LetterFilterTests {
 
 	@Test
 	void timeIsFromIncludedToExcluded() {
-		LetterFilter filter = LetterFilter.parse(Map.of("from", "1970-01-01T00:00:01Z", "to", "1970-01-01T00:00:02Z"));
+		LetterFilter filter = LetterFilters.parse(Map.of("from", "1970-01-01T00:00:01Z", "to", "1970-01-01T00:00:02Z"));
 
 		assertThat(filter.matches(Letters.letter().timestamp(999).make())).isFalse();
 		assertThat(filter.matches(Letters.letter().timestamp(1000).make())).isTrue();
@@ -154,7 +154,7 @@ class LetterFilterTests {
 
 	@Test
 	void topicAndPartitionAreTheDeadLetters() {
-		LetterFilter filter = LetterFilter.parse(Map.of("topic", "trips-dlq", "partition", "1"));
+		LetterFilter filter = LetterFilters.parse(Map.of("topic", "trips-dlq", "partition", "1"));
 
 		assertThat(filter.matches(Letters.at("trips-dlq", 1, 0).make())).isTrue();
 		assertThat(filter.matches(Letters.at("trips-dlq", 0, 0).make())).isFalse();
@@ -165,7 +165,7 @@ class LetterFilterTests {
 
 	@Test
 	void allConditionsMustBeFulfilled() {
-		LetterFilter filter = LetterFilter.parse(Map.of("reason", "nack", "key", "a"));
+		LetterFilter filter = LetterFilters.parse(Map.of("reason", "nack", "key", "a"));
 
 		assertThat(filter.matches(Letters.letter().key("a").header(DeadLetterHeaders.REASON, "nack").make())).isTrue();
 		assertThat(filter.matches(Letters.letter().key("b").header(DeadLetterHeaders.REASON, "nack").make())).isFalse();
@@ -173,7 +173,7 @@ class LetterFilterTests {
 
 	@Test
 	void understoodIsWhatCounts() {
-		LetterFilter filter = LetterFilter
+		LetterFilter filter = LetterFilters
 			.parse(Map.of("reason", "FOREIGN-LANE", "partition", "01", "from", "2026-11-01T01:00:00+01:00"));
 
 		assertThat(filter.parsedValues())
@@ -227,8 +227,8 @@ class LetterFilterTests {
 
 	@Test
 	void emptySpanOfTimeIsRefused() {
-		assertThatExceptionOfType(InvalidParameterException.class)
-			.isThrownBy(() -> LetterFilter.parse(Map.of("from", "2026-11-01T00:00:00Z", "to", "2026-11-01T00:00:00Z")));
+		assertThatExceptionOfType(InvalidParameterException.class).isThrownBy(
+				() -> LetterFilters.parse(Map.of("from", "2026-11-01T00:00:00Z", "to", "2026-11-01T00:00:00Z")));
 	}
 
 	@Test
@@ -239,7 +239,7 @@ class LetterFilterTests {
 	}
 
 	private static LetterFilter filter(String name, String value) {
-		return LetterFilter.parse(Map.of(name, value));
+		return LetterFilters.parse(Map.of(name, value));
 	}
 
 }

@@ -32,6 +32,7 @@ import io.queuestarter.QueueListener;
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.browse.resolved.Resolved;
 import io.queuestarter.internal.control.browse.search.LetterFilter;
+import io.queuestarter.internal.control.browse.search.LetterFilters;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.control.jobs.DeadLetterJobs;
 import io.queuestarter.internal.control.jobs.JobRunningException;
@@ -140,7 +141,7 @@ class MergeTests {
 		for (int number = 0; number < 10; number++) {
 			Broker.send(topic, "key-" + number, "order-" + number);
 		}
-		LetterFilter filter = LetterFilter.parse(Map.of("offsets", "0@2,0@5-6"));
+		LetterFilter filter = LetterFilters.parse(Map.of("offsets", "0@2,0@5-6"));
 		Set<String> handled = new HashSet<>();
 
 		try (QueueApp app = app(topic).start()) {
@@ -312,7 +313,7 @@ class MergeTests {
 				.requireNonNull(app.bean(KafkaListenerEndpointRegistry.class).getListenerContainer("merge"));
 			container.stop();
 
-			JobView copied = merge(app, LetterFilter.parse(Map.of("offsets", "0@0-1")), JobTarget.SOURCE);
+			JobView copied = merge(app, LetterFilters.parse(Map.of("offsets", "0@0-1")), JobTarget.SOURCE);
 			assertThat(copied.moved()).isEqualTo(2);
 			assertThat(Broker.records(topic)).hasSize(6);
 
@@ -386,7 +387,7 @@ class MergeTests {
 		}
 		try (QueueApp app = app(topic).start()) {
 			DeadLetter.await(topic, 6);
-			JobView marked = await(app, purge(app, LetterFilter.parse(Map.of("key", "key-1"))).id());
+			JobView marked = await(app, purge(app, LetterFilters.parse(Map.of("key", "key-1"))).id());
 			assertThat(marked.moved()).isEqualTo(3);
 			assertThat(Broker.records(topic + "-dlq")).hasSize(6);
 			assertThat(unresolved(topic)).isEqualTo(3);
@@ -405,7 +406,7 @@ class MergeTests {
 
 		try (QueueApp app = app(topic).start()) {
 			DeadLetter.awaitOne(topic);
-			JobRequest request = new JobRequest(JobAction.REPLAY, LetterFilter.parse(Map.of("offsets", "0@0")),
+			JobRequest request = new JobRequest(JobAction.REPLAY, LetterFilters.parse(Map.of("offsets", "0@0")),
 					JobTarget.HANDLER, 0, 1, new Edit(bytes("good"), Map.of("fixed", "yes")), null, "ana", "INC-7");
 			JobView job = await(app, app.bean(DeadLetterJobs.class).start(app.queue("merge"), request).id());
 
