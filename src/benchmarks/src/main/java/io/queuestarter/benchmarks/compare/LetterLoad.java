@@ -37,9 +37,11 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.QueueListener;
+import io.queuestarter.internal.base.context.ContextRules;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
 import io.queuestarter.internal.control.browse.scan.LetterSource;
+import io.queuestarter.internal.control.browse.search.ContentSearch;
 import io.queuestarter.internal.control.browse.search.LetterFilter;
 import io.queuestarter.internal.control.jobs.DeadLetterJobs;
 import io.queuestarter.internal.control.jobs.model.JobAction;
@@ -124,7 +126,9 @@ public final class LetterLoad {
 				Queue queue = app.getBean(Queues.class).find("letters").orElseThrow();
 				DeadLetterBrowser browser = app.getBean(DeadLetterBrowser.class);
 				DeadLetterJobs jobs = app.getBean(DeadLetterJobs.class);
-				JobRequest purge = new JobRequest(JobAction.PURGE, LetterFilter.parse(Map.of("exception", "Expired")),
+				JobRequest purge = new JobRequest(JobAction.PURGE,
+						LetterFilter.parse(Map.of("exception", "Expired"), ContextRules.NONE,
+								new ContentSearch(null, null)),
 						JobTarget.HANDLER, 0, Long.MAX_VALUE, null, null, "benchmark", null);
 				return new double[] { seconds(size.letters(), () -> read(broker, topic, size)),
 						seconds(size.letters(),
