@@ -69,6 +69,22 @@ class OutcomeTests {
 	}
 
 	@Test
+	void newLetterIsCountedSoonAfterACountHasFailed() {
+		start(new Setup());
+		this.world.send(1, (trip, number) -> trip.isUnreadable = true);
+		this.world.run(20_000);
+		this.world.kafka.silentGroup = World.GROUP + ".dlq";
+		this.world.rules.outcomes.countsFail(60_000);
+		this.world.runUntil(60_000, () -> verdict().text().endsWith("Dead letters are not counted."));
+		this.world.kafka.silentGroup = null;
+
+		this.world.send(1, (trip, number) -> trip.isUnreadable = true);
+		this.world.run(10_000);
+
+		assertThat(verdict().text()).endsWith("2 dead letters are unresolved.");
+	}
+
+	@Test
 	void fewBadRecordsOnAQuietQueuePageNobodyButALongRowDoes() {
 		start(new Setup());
 		for (int count = 1; count <= 11; count++) {

@@ -5,6 +5,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
@@ -147,7 +148,7 @@ public final class OutcomeWatch {
 	/**
 	 * Asks for a new count of the dead letters in two cases:
 	 * <ul>
-	 * <li>New letters were written, and the queue is failing or its last count was 0.
+	 * <li>New letters were written, and the queue is failing or has no count above 0.
 	 * This happens at most every five seconds.</li>
 	 * <li>A job has resolved letters, the last of them two seconds ago. The job has
 	 * committed by then, because it commits every second.</li>
@@ -156,7 +157,7 @@ public final class OutcomeWatch {
 	 */
 	private void followDeadLetters(long now) {
 		boolean isTooLow = this.hasNewLetters && now >= this.nextCountSecond
-				&& (this.isFailing || Long.valueOf(0).equals(this.deadLetters.depth(this.queue)));
+				&& (this.isFailing || Objects.requireNonNullElse(this.deadLetters.depth(this.queue), 0L) == 0);
 		if (isTooLow || (this.hasResolved && now - this.resolvedSecond >= 2)) {
 			this.hasResolved &= now - this.resolvedSecond < 2;
 			this.hasNewLetters = false;
