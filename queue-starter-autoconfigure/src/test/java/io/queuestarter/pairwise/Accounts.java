@@ -2,18 +2,21 @@ package io.queuestarter.pairwise;
 
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.header.Header;
 
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.copies.DeadLetterHeaders;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 
 /**
  * The {@link Rules} about what becomes of records: which are dead-lettered, which run
@@ -58,6 +61,9 @@ final class Accounts {
 
 	private long truncatedAt = Long.MAX_VALUE;
 
+	/** The calls that have succeeded after their partition has moved. */
+	private final List<Handler.Run> handedOver = new ArrayList<>();
+
 	Accounts(World world, Rules rules) {
 		this.world = world;
 		this.rules = rules;
@@ -97,7 +103,28 @@ final class Accounts {
 			run.trip().processedBy = run.instance();
 			this.rules.attempts.succeeded(run);
 			settled(run.trip(), run.instance());
+			if (this.world.kafka.owners.get(run.trip().source()) != run.instance().member) {
+				this.handedOver.add(run);
+			}
 		}
+	}
+
+	/**
+	 * Row "a handover of slow calls fails": the new owner moves a record whose call
+	 * continues on the former one.
+	 */
+	void moved(Trip trip) {
+		if (this.rules.runsOnFormerOwner(trip)) {
+			trip.causesToRepeat++;
+		}
+	}
+
+	private boolean isCommitted(Trip trip) {
+		OffsetAndMetadata commit = this.world.kafka.commits.get(trip.source());
+		return commit != null
+				&& (trip.offset < commit.offset() || AckedSetCodec.decode(commit.offset(), commit.metadata())
+					.filter((set) -> set.settled().contains(trip.offset))
+					.isPresent());
 	}
 
 	void settled(Trip trip, Instance instance) {
@@ -110,6 +137,11 @@ final class Accounts {
 	/** Row "an instance crashed": records settled within the commit interval. */
 	void crashed(Instance instance) {
 		gaveUpPartitions(instance.member);
+		// Row "a handover of slow calls fails": the new owner has not read that far.
+		this.handedOver.stream()
+			.map(Handler.Run::trip)
+			.filter((trip) -> this.world.kafka.owners.get(trip.source()) == instance.member && !isCommitted(trip))
+			.forEach((trip) -> trip.causesToRepeat++);
 		this.recent.stream()
 			.filter((settled) -> settled.instance() == instance)
 			.forEach((settled) -> settled.trip().causesToRepeat++);

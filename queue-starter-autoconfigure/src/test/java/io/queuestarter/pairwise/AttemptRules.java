@@ -101,10 +101,23 @@ final class AttemptRules {
 		}
 		if (kind != Kind.OUTAGE && this.rules.coverage.applies(Coverage.Rule.MOST_ATTEMPTS, exemption)) {
 			known.countedFaults++;
+			known.timeoutCounted = (kind == Kind.TIMEOUT) ? now : Trip.NEVER;
 			known.isOverdue |= limits.isTimeAlone() && isPastTime(known, limits);
 		}
 		if (kind == Kind.OUTAGE && this.rules.coverage.applies(Coverage.Rule.GIVE_UP, exemption)) {
 			known.isOverdue = ++known.countedOutages >= limits.attemptsInOutage() && isPastTime(known, limits);
+		}
+	}
+
+	/**
+	 * {@link Handler} notes a timeout one step early. If the record moves within that
+	 * step, its call was cancelled instead, which is no attempt.
+	 */
+	void moved(Trip trip) {
+		Failures known = this.failures.get(trip);
+		if (known != null && known.timeoutCounted == this.world.millis()) {
+			known.timeoutCounted = Trip.NEVER;
+			known.countedFaults--;
 		}
 	}
 
@@ -204,7 +217,7 @@ final class AttemptRules {
 		Set<Trip> ofLane = this.failedInLane.computeIfAbsent(List.of(run.instance(), run.trip().lane),
 				(absent) -> new HashSet<>());
 		ofLane.add(run.trip());
-		rowsOf(run).forEach((row) -> row.add(run.trip(), kind, this.world.millis(), giveUpMillis,
+		rowsOf(run).forEach((row) -> row.add(run, kind, this.world.millis(), giveUpMillis,
 				pausesForKeys(run.trip()) && Math.max(ofLane.size(), row.failed.size() + 1) >= KEYS_UNTIL_PAUSE));
 	}
 
@@ -281,6 +294,8 @@ final class AttemptRules {
 
 		int countedFaults;
 
+		long timeoutCounted = Trip.NEVER;
+
 		int countedOutages;
 
 		boolean isOverdue;
@@ -319,7 +334,8 @@ final class AttemptRules {
 
 		final Set<Trip> failed = new HashSet<>();
 
-		final Set<Trip> unreachable = new HashSet<>();
+		/** Each copy of a record counts, if a crash has left several. */
+		final Set<Object> unreachable = new HashSet<>();
 
 		int timeouts;
 
@@ -329,12 +345,13 @@ final class AttemptRules {
 		/** Time until which a pause was possible. */
 		long pausedUntil = Long.MIN_VALUE;
 
-		void add(Trip trip, Kind kind, long now, long giveUpMillis, boolean doManyKeysFail) {
+		void add(Handler.Run run, Kind kind, long now, long giveUpMillis, boolean doManyKeysFail) {
+			Trip trip = run.trip();
 			this.since = this.failed.isEmpty() ? now : this.since;
 			this.failed.add(trip);
 			this.timeouts += (kind == Kind.TIMEOUT) ? 1 : 0;
 			if (kind != Kind.FAULT) {
-				this.unreachable.add(trip);
+				this.unreachable.add((trip.causesToRepeat > 0) ? run.attempt().delivery() : trip);
 			}
 			// Rules 3 and 4; a few timeouts pause an ordered queue, or are an overload.
 			boolean mayPause = doManyKeysFail || this.failed.size() >= FAILURES_UNTIL_PAUSE

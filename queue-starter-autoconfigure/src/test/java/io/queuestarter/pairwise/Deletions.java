@@ -37,7 +37,8 @@ final class Deletions {
 		long limit = world.millis() - REACTION_MILLIS;
 		for (Trip trip : (isCalm && calmSince < limit) ? world.trips : List.<Trip>of()) {
 			if (trip.isPoison && !trip.isFinished() && trip.lastCopy == null && !trip.starts.isEmpty()
-					&& trip.starts.get(0) < limit && world.rules.lane(trip).properties().isOrdered()) {
+					&& trip.starts.get(0) < limit && !world.rules.isInLongCall(trip, REACTION_MILLIS)
+					&& world.rules.lane(trip).properties().isOrdered()) {
 				world.rules.require(trip.offset >= endOfShare(world, trip.source(), 1),
 						"Holding loses nothing: Kafka may delete %s", trip);
 			}

@@ -10,6 +10,7 @@ import io.queuestarter.internal.engine.deferred.DeferredKeys;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
+import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
@@ -23,8 +24,13 @@ final class EarlyDeferral {
 	private EarlyDeferral() {
 	}
 
-	/** Returns the number of keys that it has deferred. */
-	static int deferKeys(Queue queue) {
+	/**
+	 * Returns the number of keys that it has deferred. As the queue does, it defers only
+	 * as many as fit into the brokers' metadata.
+	 */
+	static int deferKeys(Queue queue, int metadataLimit) {
+		AckedSetCodec codec = new AckedSetCodec();
+		codec.limitTo(Math.min(metadataLimit, AckedSetCodec.MAX_LENGTH));
 		Map<Object, List<Delivery>> byKey = new LinkedHashMap<>();
 		queue.records().forEach((open) -> open.forEach((delivery) -> {
 			if (delivery.isDeferrable() && !delivery.isInBacklog() && !delivery.isEnded()) {
@@ -35,7 +41,8 @@ final class EarlyDeferral {
 		for (List<Delivery> records : byKey.values()) {
 			PartitionRange range = records.get(0).range();
 			if (records.size() >= MIN_RECORDS && !range.ranges().isRevoked() && !range.suspects().exist()
-					&& range.ledger().restoredRangesAhead() == 0 && range.backlogs().size() < 64
+					&& range.ledger().restoredRangesAhead() == 0
+					&& range.backlogs().size() < Math.min(64, codec.maxKeys())
 					&& !DeferredKeys.of(range).obstacles().hasFinishedOutOfTurn(records.get(0))) {
 				DeferredKeys.of(range).defer(Set.of(DeliveryOrder.digestOf(records.get(0))));
 				deferred++;

@@ -20,6 +20,8 @@ final class Faults {
 	/** Time in which an instance notices that its clock was set back. */
 	private static final long NOTICE_MILLIS = 1_500;
 
+	private static final long WRITE_DELAY_MILLIS = 10_000;
+
 	/** The most by which any clock has been ahead. */
 	long mostAheadMillis;
 
@@ -30,6 +32,9 @@ final class Faults {
 
 	/** Whether a clock has jumped on an instance that had no acknowledged report. */
 	private boolean wereReportsMissing;
+
+	/** The number of instances in the last restart. */
+	private int restarted;
 
 	Faults(World world) {
 		this.world = world;
@@ -66,9 +71,11 @@ final class Faults {
 		kafka.onUnknownOutcome = (copy, isClosed) -> {
 			if (!copy.topic().equals(World.REPORTS) && isClosed && (!isOutage || haveClocksDiffered())) {
 				this.world.tripOf(copy.value()).causesToRepeat++;
+				// A write that the queue has given up is repeated after a delay.
+				this.world.rules.writesFail(WRITE_DELAY_MILLIS / 2);
 			}
 		};
-		// No retry delay follows, for which the rules would allow as much time again.
+		// Otherwise no delay follows, for which the rules would allow as much time again.
 		this.world.rules.writesFail(millis / 2 + 1_000);
 		this.world.plan(millis, () -> {
 			kafka.withholdsAnswers = (topic) -> false;
@@ -78,11 +85,11 @@ final class Faults {
 
 	/** Stops all instances, changes the cluster, and starts as many again. */
 	void restart(OffsetReset reset, Runnable meanwhile) {
-		int count = this.world.instances.size();
+		this.restarted = this.world.instances.size();
 		List.copyOf(this.world.instances).forEach(this.world::leave);
 		meanwhile.run();
 		this.world.offsetReset = reset;
-		for (int started = 0; started < count; started++) {
+		for (int started = 0; started < this.restarted; started++) {
 			this.world.join();
 		}
 	}
@@ -163,12 +170,14 @@ final class Faults {
 			return false;
 		}
 		// Without reports, nothing proves that a delay has passed since the last copy.
+		// Nor do they count if another instance already consumes another topic.
 		long lastWrite = this.world.kafka.records(copy.topic())
 			.stream()
 			.mapToLong(ConsumerRecord::timestamp)
 			.max()
 			.orElseThrow();
-		if (!this.world.hasReports && Schedule.dueMillis(copy, this.world) > lastWrite) {
+		boolean hasLastReport = this.world.hasReports && (this.world.sources.size() == 1 || this.restarted == 1);
+		if (!hasLastReport && Schedule.dueMillis(copy, this.world) > lastWrite) {
 			return true;
 		}
 		// With a second copy or with other clocks, the timestamps do not tell the latest.

@@ -11,12 +11,14 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.Ordering;
 import io.queuestarter.internal.control.commands.LiveSetting;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.delivery.range.RangeMemory;
 import io.queuestarter.setting.QueueProperties;
 
@@ -62,6 +64,9 @@ final class IdleSlots {
 	private final Rules rules;
 
 	private final Map<List<Object>, LaneUse> lanes = new HashMap<>();
+
+	/** When an earlier record or a late call last held each key. */
+	private final Map<List<Object>, Long> lastBlocked = new HashMap<>();
 
 	private final CrashSearches searches;
 
@@ -156,6 +161,7 @@ final class IdleSlots {
 			use.busy = Math.max(use.busy, this.faultEnds);
 			use.rose = Math.max(use.rose, this.faultEnds);
 			long due = isRetryDue(trip) ? retryDue(trip) : this.rules.dueOnAllClocks(trip);
+			due = Math.max(due, this.lastBlocked.getOrDefault(this.rules.orderKey(trip), 0L));
 			this.rules.require(now < Math.max(use.busy, due) + patience || isInGrace(use, own),
 					"No idle slot: %s waits", trip);
 			exemption = (exemption != null) ? exemption : exemptionFromFullUse(use, own);
@@ -214,6 +220,7 @@ final class IdleSlots {
 		// concepts/failures.md, "Stuck handlers".
 		this.rules.calls.late().forEach((run) -> blocked.add(this.rules.orderKey(run.trip())));
 		blocked.remove(null);
+		blocked.forEach((key) -> this.lastBlocked.put(key, this.world.millis()));
 		List<Trip> runnable = new ArrayList<>();
 		for (Trip trip : open) {
 			List<Object> key = this.rules.orderKey(trip);
@@ -320,6 +327,9 @@ final class IdleSlots {
 				(partition) -> this.searches.delay(trip, owner(trip), IDLE_MILLIS))) {
 			return "crash search";
 		}
+		if (isBehindCopyFromTheFuture(trip)) {
+			return "clock ahead";
+		}
 		return (trip.due > 0 && isScheduledInBusyInstance(trip)) ? "scheduled copy" : null;
 	}
 
@@ -424,6 +434,13 @@ final class IdleSlots {
 			.filter((view) -> view.partition().topic().endsWith("-scheduled"))
 			.flatMap((view) -> this.world.kafka.log(view.partition()).stream())
 			.anyMatch((copy) -> copy.value() != null && this.world.tripOf(copy.value()) == trip);
+	}
+
+	/** maintainers/clocks.md: each new owner begins the wait of such a copy again. */
+	private boolean isBehindCopyFromTheFuture(Trip trip) {
+		ConsumerRecord<byte[], byte[]> copy = trip.lastCopy;
+		return this.world.faults.mostAheadMillis > 0 && copy != null && copy.topic().endsWith("-scheduled")
+				&& this.world.millis() < this.faultEnds + Schedule.waitTimeOf(copy.partition()).toMillis();
 	}
 
 	private boolean isBehindFullSidePartition(Trip trip) {

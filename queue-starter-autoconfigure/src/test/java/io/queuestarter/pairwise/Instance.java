@@ -269,7 +269,7 @@ final class Instance {
 			isBusy = work() || !records.isEmpty();
 		}
 		if (this.world.defersEarly && !this.isGone) {
-			this.world.earlyDeferrals += EarlyDeferral.deferKeys(this.queue);
+			this.world.earlyDeferrals += EarlyDeferral.deferKeys(this.queue, this.world.kafka.metadataLimit);
 		}
 	}
 

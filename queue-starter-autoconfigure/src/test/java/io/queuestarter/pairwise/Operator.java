@@ -8,6 +8,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
+import io.queuestarter.QueueException;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.control.commands.KeyCommand;
 import io.queuestarter.internal.control.commands.LiveSetting;
@@ -26,6 +27,8 @@ final class Operator {
 	static final long LEARN_MILLIS = 6_500;
 
 	private static final long BRIEF_MILLIS = 15_000;
+
+	private static final int SMALL_STORE = 512;
 
 	/** A retry delay that has begun before this time may end early. */
 	long retriesEndUntil = -1;
@@ -111,10 +114,26 @@ final class Operator {
 	}
 
 	void give(Command command) {
+		tell((receiver) -> receiver.commands.give(command));
 		if (command.action() == Command.Action.PAUSE || command.action() == Command.Action.LIMIT) {
 			this.inForce.put(command.target(), command);
 		}
-		tell((receiver) -> receiver.commands.give(command));
+	}
+
+	/**
+	 * Gives a command that the smallest stores may refuse: maintainers/rare-limits.md,
+	 * "all stored commands of a queue".
+	 */
+	void ifItFits(Runnable command) {
+		try {
+			command.run();
+		}
+		catch (QueueException ex) {
+			if (this.world.kafka.metadataLimit >= SMALL_STORE || !ex.getMessage().startsWith("Too many commands")) {
+				throw ex;
+			}
+			this.world.history.add("the command is refused");
+		}
 	}
 
 	/** Ends a pause or limit. */

@@ -179,6 +179,17 @@ final class Rules {
 		return this.world.millis() < this.regrouped + millis;
 	}
 
+	boolean isInLongCall(Trip trip, long millis) {
+		return this.running.stream()
+			.anyMatch((run) -> run.trip() == trip && run.started() < this.world.millis() - millis);
+	}
+
+	boolean runsOnFormerOwner(Trip trip) {
+		return this.running.stream()
+			.anyMatch((run) -> run.trip() == trip && !run.isOver()
+					&& run.attempt().delivery().range().ranges().isRevoked());
+	}
+
 	boolean hasCrashed() {
 		return this.crashed >= 0;
 	}

@@ -238,7 +238,8 @@ final class Scenario {
 		sometime(Feature.BROKEN_CONSUMER, this::breakConsumer);
 		sometime(Feature.SILENT_WRITES, this::withholdAnswers);
 		sometime(Feature.BAD_PRODUCER, this::sendUnreadable);
-		sometime(Feature.RETRY_ALL, () -> step("an operator retries all", (world) -> world.operator.retryAll()));
+		sometime(Feature.RETRY_ALL,
+				() -> step("an operator retries all", (world) -> world.operator.ifItFits(world.operator::retryAll)));
 		for (List<Long> delays = this.undrawn.delaysNanos(); !delays.isEmpty(); delays = this.undrawn.delaysNanos()) {
 			this.clock.advance(Duration.ofNanos(delays.get(0)));
 			this.undrawn.runDue();
@@ -349,7 +350,7 @@ final class Scenario {
 		for (int count = oneOf(0, 0, 1, 3); count > 0; count--) {
 			String value = happens(60) ? "off" : "PT1S";
 			later(this.random.nextLong(MILLIS / 2), () -> step("fresh-first is " + value,
-					(world) -> world.operator.limit(LiveSetting.FRESH_FIRST, value)));
+					(world) -> world.operator.ifItFits(() -> world.operator.limit(LiveSetting.FRESH_FIRST, value))));
 		}
 	}
 
@@ -406,7 +407,7 @@ final class Scenario {
 
 	private void pause(String target, long millis) {
 		step("%s is paused for %d ms".formatted(target.isEmpty() ? "the queue" : target, millis), (world) -> {
-			world.operator.pause(target);
+			world.operator.ifItFits(() -> world.operator.pause(target));
 			world.later(millis, () -> world.operator.resume(target));
 		});
 	}
@@ -414,7 +415,7 @@ final class Scenario {
 	private void limit(LiveSetting setting, int value) {
 		long millis = oneOf(2_000, 25_000);
 		step("%s is %d for %d ms".formatted(setting.id(), value, millis), (world) -> {
-			world.operator.limit(setting, value);
+			world.operator.ifItFits(() -> world.operator.limit(setting, value));
 			world.plan(millis, () -> world.operator.resume(setting.target("")));
 		});
 		later(millis / 2, this::send);

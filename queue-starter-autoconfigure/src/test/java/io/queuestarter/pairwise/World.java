@@ -283,6 +283,8 @@ final class World implements TimeSource {
 		else if (!this.sources.contains(record.topic())) {
 			if (!record.topic().endsWith("-dlq")) {
 				tripOf(record.value()).lastCopy = record;
+				this.rules.attempts.moved(tripOf(record.value()));
+				this.rules.accounts.moved(tripOf(record.value()));
 			}
 			this.history.add(tripOf(record.value()), "is copied to %s-%d@%d", record.topic(), record.partition(),
 					record.offset());
@@ -383,6 +385,8 @@ final class World implements TimeSource {
 	void deploy(Setup setup) {
 		int count = this.instances.size();
 		List.copyOf(this.instances).forEach(this::leave);
+		// The letters of the old instances follow the old settings.
+		noteLetters();
 		QueueSettings before = this.settings;
 		this.settings = settings(setup);
 		if (!setup.keys.containsKey("lanes.header")) {
@@ -439,7 +443,15 @@ final class World implements TimeSource {
 	}
 
 	void later(long millis, Runnable event) {
-		this.events.schedule(event, millis, TimeUnit.MILLISECONDS);
+		this.events.schedule(() -> {
+			try {
+				event.run();
+			}
+			catch (RuntimeException | AssertionError ex) {
+				// The timer would keep it in a future that nobody reads.
+				this.rules.require(false, "An event has failed: %s", ex);
+			}
+		}, millis, TimeUnit.MILLISECONDS);
 	}
 
 	/** Like {@link #later}, for an event that {@link #isPlanOver} waits for. */
