@@ -127,6 +127,11 @@ final class Accounts {
 					.isPresent());
 	}
 
+	/** The figures may still count a merged letter that was just given back. */
+	void leftOut(Trip trip) {
+		this.recent.add(new Settled(trip, null, this.polls));
+	}
+
 	void settled(Trip trip, Instance instance) {
 		this.recent.add(new Settled(trip, instance, this.polls));
 		// Row "Kafka was unreachable".

@@ -73,9 +73,18 @@ final class Deletions {
 						|| trip.offset < endOfShare(world, trip.source(), 0.5)
 						|| (isUnknown && world.millis() - trip.sent + trip.age >= 3_600_000)
 						|| world.trips.stream().anyMatch((other) -> isOldTombstone(world, other, 0.5))
+						|| holdsOlderScheduledRecord(world, trip)
 						|| (trip.lastCopy != null && endOfShare(world, trip.source(), 0.5) > 0),
 				"Healthy: %s is dead-lettered for retention, but is far from its deletion", trip);
 		world.history.add(trip, "is dead-lettered for retention");
+	}
+
+	/** Such a record takes its turn when it is due, so it can wait for a newer one. */
+	private static boolean holdsOlderScheduledRecord(World world, Trip trip) {
+		long end = endOfShare(world, trip.source(), 0.5);
+		return world.trips.stream()
+			.anyMatch((older) -> older.due > 0 && older.offset < end && !older.isFinished()
+					&& world.rules.orderKey(trip).equals(world.rules.orderKey(older)));
 	}
 
 	/** The offset before which records have used a share of a limit by age or size. */

@@ -219,6 +219,12 @@ final class IdleSlots {
 		secondCopies().forEach((trip) -> blocked.add(this.rules.orderKey(trip)));
 		// concepts/failures.md, "Stuck handlers".
 		this.rules.calls.late().forEach((run) -> blocked.add(this.rules.orderKey(run.trip())));
+		// recipes/reminder.md: a scheduled record waits for those that were due before
+		// it.
+		Set<List<Object>> withUnscheduled = open.stream()
+			.filter((trip) -> trip.due == 0)
+			.map(this.rules::orderKey)
+			.collect(Collectors.toCollection(HashSet::new));
 		blocked.remove(null);
 		blocked.forEach((key) -> this.lastBlocked.put(key, this.world.millis()));
 		List<Trip> runnable = new ArrayList<>();
@@ -226,7 +232,7 @@ final class IdleSlots {
 			List<Object> key = this.rules.orderKey(trip);
 			boolean isNext = trip.starts.isEmpty()
 					&& this.rules.dueOnAllClocks(trip) + ARRIVAL_MILLIS < this.world.millis()
-					&& (key == null || blocked.add(key));
+					&& (key == null || ((trip.due == 0 || !withUnscheduled.contains(key)) && blocked.add(key)));
 			isNext |= key == null && isRetryDue(trip);
 			// A letter that was too old has never started either, until its merge.
 			if (isNext && !trip.isMerged && !isTooOld(trip) && !this.world.operator.hasPaused(trip)

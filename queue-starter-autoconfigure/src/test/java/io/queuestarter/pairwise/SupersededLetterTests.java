@@ -82,6 +82,23 @@ class SupersededLetterTests {
 		assertThat(letter.letter == null).isEqualTo(runs);
 	}
 
+	@Test
+	void scheduledRecordThatIsDueButWaitsBehindALetterDoesNotSupersedeIt() {
+		start(new Setup().with("ordering", "partition"), 2);
+		Trip letter = send("row", REJECTED);
+		this.world.finish(10_000);
+		send("other", (trip) -> trip.retryAfter = 50_000);
+		this.world.run(5_000);
+
+		this.world.merge(this.world.instances.get(0), List.of(letter), false);
+		this.world.run(3_000);
+		Trip later = send("row", (trip) -> trip.due = this.world.millis() + 30_000);
+		this.world.run(70_000);
+
+		assertThat(letter.successes).isOne();
+		assertThat(later.successes).isOne();
+	}
+
 	/** Compaction removes a tombstone after a day, even if it is the last of its key. */
 	@ParameterizedTest
 	@CsvSource({ "other,true", "row,false" })

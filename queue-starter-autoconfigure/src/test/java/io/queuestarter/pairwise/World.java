@@ -439,6 +439,7 @@ final class World implements TimeSource {
 		Trip trip = tripOf(letter.value());
 		trip.letter = letter;
 		this.history.add(trip, "is left out as superseded");
+		this.rules.accounts.leftOut(trip);
 		this.rules.newestWins.leftOut(trip);
 	}
 

@@ -151,7 +151,7 @@ public final class OwnerCheck {
 		}
 		Map<TopicPartition, LogSpan> spans = reader.spans(starts.keySet(), TIMEOUT);
 		KeyHistories histories = watch(due, progress);
-		readSettled(histories, source, starts, spans, progress, reader);
+		readSettled(histories, source, starts, spans, progress, reader, false);
 		if (histories.earliestFinishedMillis() != Long.MAX_VALUE) {
 			long since = Math.min(histories.earliestFinishedMillis(), this.queue.time().brokerNow().toEpochMilli());
 			histories = watch(due, progress);
@@ -160,7 +160,8 @@ public final class OwnerCheck {
 					reader.spans(this.queue.cluster().topics().partitions(this.queue.topics().deadLetters()), TIMEOUT),
 					reader, Instant.ofEpochMilli(Math.max(0, since - SKEW_MILLIS)), Map.of());
 			readAll(letters, reader, histories::addLetter);
-			readSettled(histories, source, starts, spans, progress, reader);
+			// A scheduled record is settled in the source, although its copy may wait.
+			readSettled(histories, source, starts, spans, progress, reader, true);
 		}
 		LogSpan log = Objects.requireNonNull(spans.get(source));
 		String topicId = Origin.shortId(this.queue.cluster().topics().state(source.topic()).identity());
@@ -189,13 +190,15 @@ public final class OwnerCheck {
 
 	/** Reads the side partition, and then the source, as far as anything is settled. */
 	private void readSettled(KeyHistories histories, TopicPartition source, Map<TopicPartition, Long> starts,
-			Map<TopicPartition, LogSpan> spans, Map<TopicPartition, Progress> progress, LetterScanner reader) {
+			Map<TopicPartition, LogSpan> spans, Map<TopicPartition, Progress> progress, LetterScanner reader,
+			boolean withAllCopies) {
 		LogCursor copies = new LogCursor();
 		LogCursor records = new LogCursor();
 		starts.forEach((partition, start) -> {
 			Progress known = progress.getOrDefault(partition, Progress.UNKNOWN);
 			LogSpan log = Objects.requireNonNull(spans.get(partition));
-			long end = Math.min(log.end(), Math.max(known.watermark(), known.above().settled().end()));
+			long end = (withAllCopies && !partition.equals(source)) ? log.end()
+					: Math.min(log.end(), Math.max(known.watermark(), known.above().settled().end()));
 			(partition.equals(source) ? records : copies).extend(partition, start,
 					new LogSpan(log.start(), Math.max(log.start(), end)));
 		});
