@@ -6,13 +6,11 @@ import java.util.OptionalInt;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Supplier;
 
 import jdk.management.VirtualThreadSchedulerMXBean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.internal.base.thread.QueueThreads;
 
@@ -45,8 +43,7 @@ final class SpareCarriers {
 	/** The number of carriers that any instance has set last. Guarded by the class. */
 	private static int lastSet;
 
-	private final Supplier<ThreadFactory> threads = SingletonSupplier
-		.of(() -> QueueThreads.SHARED.virtual("queue-canary-"))::obtain;
+	private final ThreadFactory threads = QueueThreads.SHARED.virtual("queue-canary-");
 
 	private @Nullable Thread canary;
 
@@ -100,7 +97,7 @@ final class SpareCarriers {
 	}
 
 	private Thread start(Runnable task) {
-		Thread thread = Objects.requireNonNull(this.threads.get().newThread(task));
+		Thread thread = Objects.requireNonNull(this.threads.newThread(task));
 		thread.start();
 		return thread;
 	}
