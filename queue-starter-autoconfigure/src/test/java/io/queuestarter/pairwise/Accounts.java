@@ -119,12 +119,12 @@ final class Accounts {
 		}
 	}
 
-	private boolean isCommitted(Trip trip) {
-		OffsetAndMetadata commit = this.world.kafka.commits.get(trip.source());
-		return commit != null
-				&& (trip.offset < commit.offset() || AckedSetCodec.decode(commit.offset(), commit.metadata())
-					.filter((set) -> set.settled().contains(trip.offset))
-					.isPresent());
+	private boolean isCommitted(Handler.Run run) {
+		long offset = run.attempt().delivery().offset();
+		OffsetAndMetadata commit = this.world.kafka.commits.get(run.attempt().delivery().range().partition());
+		return commit != null && (offset < commit.offset() || AckedSetCodec.decode(commit.offset(), commit.metadata())
+			.filter((set) -> set.settled().contains(offset))
+			.isPresent());
 	}
 
 	/** The figures may still count a merged letter that was just given back. */
@@ -144,9 +144,8 @@ final class Accounts {
 		gaveUpPartitions(instance.member);
 		// Row "a handover of slow calls fails": the new owner has not read that far.
 		this.handedOver.stream()
-			.map(Handler.Run::trip)
-			.filter((trip) -> this.world.kafka.owners.get(trip.source()) == instance.member && !isCommitted(trip))
-			.forEach((trip) -> trip.causesToRepeat++);
+			.filter((run) -> this.world.kafka.owners.get(run.trip().source()) == instance.member && !isCommitted(run))
+			.forEach((run) -> run.trip().causesToRepeat++);
 		this.recent.stream()
 			.filter((settled) -> settled.instance() == instance)
 			.forEach((settled) -> settled.trip().causesToRepeat++);

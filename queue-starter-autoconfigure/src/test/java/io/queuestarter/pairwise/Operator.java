@@ -129,7 +129,7 @@ final class Operator {
 			command.run();
 		}
 		catch (QueueException ex) {
-			if (this.world.kafka.metadataLimit >= SMALL_STORE || !ex.getMessage().startsWith("Too many commands")) {
+			if (this.world.kafka.metadataLimit > SMALL_STORE || !ex.getMessage().startsWith("Too many commands")) {
 				throw ex;
 			}
 			this.world.history.add("the command is refused");
