@@ -102,6 +102,34 @@ class HeldKeyRetentionTests {
 		assertThat(letters()).containsExactly(trips.get(0));
 	}
 
+	/** The letters take 100 seconds, and run before the waiting records. */
+	@ParameterizedTest
+	@ValueSource(ints = { 0, 1 })
+	void recordsBehindALongMergeBecomeLettersBeforeTheirDeletion(int failing) {
+		start(holding().with("retry.max-attempts", 1_000), "retention.ms", DAY);
+		List<Trip> merged = this.world.send(50, (trip, number) -> {
+			trip.key = "a";
+			trip.isPoison = true;
+		});
+		run(1_000);
+		this.world.operator.endKey(false, merged);
+		run(30_000);
+		merged.forEach((trip) -> trip.millis = 2_000);
+		this.world.merge(this.world.instances.get(0), merged, true);
+		run(3_000);
+		set("retention.ms", MINUTE);
+		this.world.kafka.configs.put("trips-billing-retry", Map.of("retention.ms", Long.toString(DAY)));
+		List<Trip> waiting = sendKey("a", 3, failing);
+
+		run(50_000);
+		Trip young = sendKey("a", 1, 0).get(0);
+		run(60_000);
+
+		assertThat(merged).allMatch((trip) -> trip.successes == 1);
+		assertThat(letters().subList(50, letters().size())).startsWith(waiting.toArray(Trip[]::new));
+		assertThat(young.isFinished()).isTrue();
+	}
+
 	/**
 	 * After a crash, the partitions of an ordered queue have no owner for 45 seconds.
 	 */

@@ -5,6 +5,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +27,8 @@ import io.queuestarter.internal.engine.queue.Queue;
  * <li>If none has succeeded for that time again, those whose deletion is imminent get no
  * attempt, and are written together.</li>
  * </ol>
- * <em>Not thread-safe.</em>
+ * Merged letters that succeed also hold their key. They continue, and the records behind
+ * them are dead-lettered when their deletion is imminent. <em>Not thread-safe.</em>
  */
 final class HeldKey {
 
@@ -41,6 +43,8 @@ final class HeldKey {
 
 	/** Dropped content that is requested at once. */
 	private static final long REFETCH_BYTES = 1024 * 1024;
+
+	private static final Predicate<Delivery> NONE = (record) -> false;
 
 	private final Queue queue;
 
@@ -64,6 +68,9 @@ final class HeldKey {
 	private long heldNanos;
 
 	private long inOutageNanos;
+
+	/** Time for which merged letters have led it without a break. */
+	private long mergingNanos;
 
 	private long lookedNanos;
 
@@ -98,6 +105,10 @@ final class HeldKey {
 						|| record.waitedFor(WaitReason.RETRY_AFTER) || record.waitedFor(WaitReason.CALL)));
 	}
 
+	static boolean isMerged(@Nullable Delivery record) {
+		return record != null && record.history().merges() > 0;
+	}
+
 	/**
 	 * Takes the key's records of a new look.
 	 * @param found in the order of their source offsets
@@ -126,6 +137,7 @@ final class HeldKey {
 			this.inOutageNanos += first.waitedFor(WaitReason.OUTAGE) ? elapsed : 0;
 			this.heldNanos += first.waitedFor(WaitReason.OUTAGE) ? 0 : elapsed;
 		}
+		this.mergingNanos = (isMerged(first) && !isPaused) ? this.mergingNanos + nowNanos - this.lookedNanos : 0;
 		this.lookedNanos = nowNanos;
 		this.wasThreatened = this.threat != null;
 		this.close = 0;
@@ -160,14 +172,19 @@ final class HeldKey {
 		removeEnded(nowNanos);
 		Delivery first = this.records.peek();
 		Threat cause = this.threat;
-		if (first == null || cause == null || this.close <= 0 || isPaused(first)
-				|| !(hasGivenUp() || hasWaitedEnough(first, cause, isNotFirst))) {
+		if (first == null || cause == null || this.close <= 0 || isPaused(first)) {
 			return null;
 		}
 		long patience = cause.patience().toNanos();
+		if (isMerged(first) && this.mergingNanos >= patience && deadLetterImminent(cause, HeldKey::isMerged)) {
+			return cause;
+		}
+		if (!hasGivenUp() && !hasWaitedEnough(first, cause, isNotFirst)) {
+			return null;
+		}
 		if (first.state() == DeliveryState.COPY_FAILED) {
 			// Its letter may be too large, which must not cost the records behind it.
-			return deadLetterImminent(cause) ? cause : null;
+			return deadLetterImminent(cause, NONE) ? cause : null;
 		}
 		if (!isOver(first, patience, nowNanos) || !(deadLetter(first, cause) || deadLetterWhenFetched(first, cause))) {
 			return null;
@@ -176,7 +193,7 @@ final class HeldKey {
 			this.firstLetterNanos = nowNanos;
 		}
 		else if (nowNanos - this.firstLetterNanos >= patience) {
-			deadLetterImminent(cause);
+			deadLetterImminent(cause, NONE);
 		}
 		return cause;
 	}
@@ -225,18 +242,22 @@ final class HeldKey {
 	 * Writes the letters without waiting for each answer. They stay in order, because one
 	 * thread sends them, and because this stops at a record that is not in memory.
 	 */
-	private boolean deadLetterImminent(Threat cause) {
+	private boolean deadLetterImminent(Threat cause, Predicate<Delivery> isSpared) {
 		if (this.queue.copyWriter().isFailing(this.letters.topic())) {
 			return false;
 		}
 		boolean hasWritten = false;
 		long requested = 0;
-		for (Delivery record : this.records.stream().limit(Math.max(0, this.imminent)).toList()) {
+		for (Delivery record : this.records.stream()
+			.limit(Math.max(0, this.imminent))
+			.filter(isSpared.negate())
+			.toList()) {
 			DeliveryState state = record.state();
 			if (state == DeliveryState.RELEASED || state == DeliveryState.IN_FLIGHT || requested >= REFETCH_BYTES) {
 				break;
 			}
 			if (requested > 0 || record.isDropped()) {
+				hasWritten |= requested == 0 && deadLetterWhenFetched(record, cause);
 				requested += 1L + record.size();
 				refetch(record);
 			}
@@ -305,8 +326,8 @@ final class HeldKey {
 	/** Its records, or none while it is paused or has only just failed. */
 	List<Delivery> waiting() {
 		Delivery first = this.records.peek();
-		return (first != null && (this.heldNanos + this.inOutageNanos > 0 || this.wasThreatened || isTakenOver(first))
-				&& !isPaused(first)) ? List.copyOf(this.records) : List.of();
+		return (first != null && (this.heldNanos + this.inOutageNanos + this.mergingNanos > 0 || this.wasThreatened
+				|| isTakenOver(first)) && !isPaused(first)) ? List.copyOf(this.records) : List.of();
 	}
 
 	boolean isThreatened() {
@@ -320,7 +341,7 @@ final class HeldKey {
 
 	/** Whether it runs again, and has no record left that is close to its deletion. */
 	boolean hasRecovered() {
-		return this.hasSucceeded && !isThreatened();
+		return this.hasSucceeded && !isThreatened() && !isMerged(this.records.peek());
 	}
 
 	/** When it last had a record in memory. */

@@ -145,7 +145,7 @@ public final class RetentionWatch {
 
 	private void addHeldKeys(OpenRecords records, long now) {
 		records.forEach((record) -> {
-			Key key = HeldKey.isStuck(record) ? keyOf(record) : null;
+			Key key = (HeldKey.isStuck(record) || HeldKey.isMerged(record)) ? keyOf(record) : null;
 			if (key != null && !this.keys.containsKey(key)
 					&& !this.queue.engines().get(key.lane()).decisions().decidesFailures()) {
 				Destination letters = this.queue.lanes().admission().deadLetterOf(record);
