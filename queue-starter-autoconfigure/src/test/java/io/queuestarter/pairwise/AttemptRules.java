@@ -94,6 +94,10 @@ final class AttemptRules {
 		if (exemption == null && this.rebalancesAtStart.getOrDefault(trip, known.rebalances) != known.rebalances) {
 			exemption = "former owner";
 		}
+		if ("former owner".equals(exemption)) {
+			// The new owner's time begins with its own first failure.
+			known.restart(-1, now);
+		}
 		// With more, they may count as an outage: concepts/failures.md, "A service hangs
 		// for some records".
 		if (kind == Kind.TIMEOUT && exemption == null && this.timedOut.size() > FEW_TIMEOUTS) {
@@ -334,7 +338,7 @@ final class AttemptRules {
 
 		final Set<Trip> failed = new HashSet<>();
 
-		/** Each copy of a record counts, if a crash has left several. */
+		/** A record counts again if it has a second copy, or is read again. */
 		final Set<Object> unreachable = new HashSet<>();
 
 		int timeouts;
@@ -351,7 +355,7 @@ final class AttemptRules {
 			this.failed.add(trip);
 			this.timeouts += (kind == Kind.TIMEOUT) ? 1 : 0;
 			if (kind != Kind.FAULT) {
-				this.unreachable.add((trip.causesToRepeat > 0) ? run.attempt().delivery() : trip);
+				this.unreachable.add(run.attempt().delivery());
 			}
 			// Rules 3 and 4; a few timeouts pause an ordered queue, or are an overload.
 			boolean mayPause = doManyKeysFail || this.failed.size() >= FAILURES_UNTIL_PAUSE

@@ -167,7 +167,7 @@ final class IdleSlots {
 			exemption = (exemption != null) ? exemption : exemptionFromFullUse(use, own);
 			noFullUse = (noFullUse != null) ? exemption : null;
 			if (exemption == null && judged.add(use)) {
-				requireRise(trip, use, own, patience + (isAdaptive(trip) ? ADAPTIVE_MILLIS : 0));
+				requireRise(trip, use, own, patience + (isAdaptive(trip) ? adaptiveMillis(trip, own) : 0));
 			}
 		}
 		this.lanes.values().stream().filter((use) -> !judged.contains(use)).forEach((use) -> use.mostInFlight = -1);
@@ -380,6 +380,15 @@ final class IdleSlots {
 	private boolean mayHaveLentItsRate(Trip trip) {
 		return this.world.hasReports && this.world.instances.size() > 1
 				&& this.rules.lane(trip).properties().dispatch().rate().records() != null;
+	}
+
+	/**
+	 * maintainers/limits.md, "The adaptive search": slow calls need longer trials. Each
+	 * has two windows of up to nine calls.
+	 */
+	private long adaptiveMillis(Trip trip, List<Handler.Run> own) {
+		long call = batchSize(trip) * own.stream().mapToLong(this::duration).max().orElse(0);
+		return Math.max(ADAPTIVE_MILLIS, 2 * 9 * call);
 	}
 
 	private boolean isAdaptive(Trip trip) {
