@@ -260,7 +260,8 @@ final class Accounts {
 		for (Trip trip : this.world.trips.subList(0, this.sent.element())) {
 			least += (trip.isFinished() || trip.isMerged || moving.contains(trip)) ? 0 : 1;
 		}
-		long most = changed.size() + this.world.trips.stream().mapToLong(Trip::mostOpenCopies).sum();
+		long most = changed.size() + this.world.trips.stream().mapToLong(Trip::mostOpenCopies).sum()
+				+ this.rules.runningRepeats();
 		this.rules.require(least <= counted && counted <= most,
 				"Accounted for: %d records count as unfinished, but %d to %d are", counted, least, most);
 	}

@@ -190,6 +190,11 @@ final class Rules {
 					&& run.attempt().delivery().range().ranges().isRevoked());
 	}
 
+	/** Calls that still run, although another call of their record has succeeded. */
+	long runningRepeats() {
+		return this.running.stream().filter((run) -> !run.isOver() && run.trip().mostOpenCopies() == 0).count();
+	}
+
 	boolean hasCrashed() {
 		return this.crashed >= 0;
 	}

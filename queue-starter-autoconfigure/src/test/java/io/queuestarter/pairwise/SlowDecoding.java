@@ -61,9 +61,10 @@ final class SlowDecoding extends ByteArrayDeserializer {
 				.attempts()
 				.stream()
 				.filter((attempt) -> attempt.worker() == worker)
-				.sorted(Comparator.comparingLong((attempt) -> asSent(attempt).offset()))
 				.map((attempt) -> new Handler.Run(this.world.tripOf(attempt.record().value()), asSent(attempt), attempt,
 						this.instance, this.world.millis()))
+				.sorted(Comparator.comparingLong((Handler.Run run) -> run.trip().due)
+					.thenComparingLong((run) -> run.trip().offset))
 				.toList();
 			this.instance.handler.isDelayed(runs, trip.decodeMillis);
 			block(this.world, trip.decodeMillis);
