@@ -127,6 +127,28 @@ class FeaturePairTests {
 		assertThat(merged).allMatch((trip) -> trip.processed != Trip.NEVER);
 	}
 
+	/** The job runs on an instance without a partition, and so without a rate. */
+	@ParameterizedTest
+	@CsvSource({ "ordering,key", "dispatch.rate.records,100" })
+	void letterThatIsMergedBeforeItsTimeRunsOnItsOwner(String key, String value) {
+		long wait = 10_000;
+		World world = new Setup().on(2, 1).with(key, value).start();
+		world.run(2_000);
+		Trip trip = world.send(1, (sent, number) -> sent.due = world.millis() + wait).get(0);
+		world.run(2_000);
+		world.operator.command(Command.Action.DEAD_LETTER, trip,
+				trip.lastCopy.topic() + "-" + trip.lastCopy.partition() + "@" + trip.lastCopy.offset());
+		world.runUntil(wait, () -> trip.letter != null);
+		assertThat(world.millis()).isLessThan(trip.due);
+		Instance idle = world.instances.stream().filter((each) -> each.sourcePartitions() == 0).findAny().orElseThrow();
+
+		world.merge(idle);
+		world.finish(wait + MINUTE);
+
+		assertThat(trip.processedBy).isNotNull().isNotSameAs(idle);
+		assertThat(trip.starts).singleElement().matches((start) -> start >= trip.due);
+	}
+
 	@Test
 	void pausedPartitionStartsNoScheduledRecord() {
 		World world = new Setup().on(2, 2).start();

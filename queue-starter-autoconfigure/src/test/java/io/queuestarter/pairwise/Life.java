@@ -112,7 +112,7 @@ final class Life {
 	/** A bad record holds its key until the handler can process it. */
 	private void repairHeld() {
 		for (Trip trip : this.world.trips) {
-			if (!trip.isFinished() && this.world.rules.attempts.isHeld(trip)) {
+			if ((!trip.isFinished() || trip.causesToRepeat > 0) && this.world.rules.attempts.isHeld(trip)) {
 				trip.isPoison = false;
 				trip.isUnreadable = false;
 				trip.looksLikeOutage = false;

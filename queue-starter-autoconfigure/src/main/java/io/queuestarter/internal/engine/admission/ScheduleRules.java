@@ -95,14 +95,13 @@ record ScheduleRules(boolean isOrdered, BooleanSupplier hasNoRate, Function<Topi
 	}
 
 	/**
-	 * Parks a merged letter until it is due. A due letter moves to its side partition if
-	 * it needs the key order or the rate of that partition's owner.
+	 * Moves a merged letter to its side partition if it needs the key order or the rate
+	 * of that partition's owner. Otherwise it is parked until it is due.
 	 */
 	@Nullable AdmissionDecision inDeadLetterTopic(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
-		AdmissionDecision wait = parkUntilDue(delivery, record, false, lane);
-		Destination side = (wait == null && (this.isOrdered || this.hasNoRate.getAsBoolean()))
-				? lane.routes().side(delivery) : null;
-		return (side != null) ? AdmissionDecision.move(side, Failure.NONE, Delivery.NOT_KNOWN) : wait;
+		Destination side = (this.isOrdered || this.hasNoRate.getAsBoolean()) ? lane.routes().side(delivery) : null;
+		return (side != null) ? AdmissionDecision.move(side, Failure.NONE, Delivery.NOT_KNOWN)
+				: parkUntilDue(delivery, record, false, lane);
 	}
 
 	/** Whether an operator has ended the retry delay that is stored in a copy. */
