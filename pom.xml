@@ -79,6 +79,7 @@
 		<protobuf.version>4.36.2</protobuf.version>
 		<reactor-kafka.version>1.3.25</reactor-kafka.version>
 		<uplot.version>1.6.30</uplot.version>
+		<vectorgraphics2d.version>0.13</vectorgraphics2d.version>
 		<xchart.version>4.0.4</xchart.version>
 
 		<!-- Only for the tests of the profile "clients" -->

@@ -66,6 +66,13 @@
 			<groupId>org.knowm.xchart</groupId>
 			<artifactId>xchart</artifactId>
 		</dependency>
+		<!-- XChart needs it for SVG -->
+		<dependency>
+			<groupId>de.erichseifert.vectorgraphics2d</groupId>
+			<artifactId>VectorGraphics2D</artifactId>
+			<version>${vectorgraphics2d.version}</version>
+			<scope>runtime</scope>
+		</dependency>
 		<dependency>
 			<groupId>org.openjdk.jcstress</groupId>
 			<artifactId>jcstress-core</artifactId>
