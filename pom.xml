@@ -90,7 +90,7 @@
 		<feign-core.version>13.20</feign-core.version>
 		<gson-fire.version>1.9.0</gson-fire.version>
 		<okhttp.version>5.5.1</okhttp.version>
-		<openapi-generator.version>7.29.0</openapi-generator.version>
+		<openapi-generator.version>7.27.0</openapi-generator.version>
 		<gax.version>2.94.0</gax.version>
 		<google-http-client.version>2.2.1</google-http-client.version>
 		<retrofit.version>3.0.0</retrofit.version>
