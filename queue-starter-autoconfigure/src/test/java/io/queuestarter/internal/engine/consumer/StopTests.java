@@ -33,6 +33,7 @@ import org.springframework.kafka.listener.MessageListenerContainer;
 import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.internal.engine.queue.QueueFigures;
 import io.queuestarter.internal.engine.queue.QueueState;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Cases;
@@ -112,10 +113,14 @@ class StopTests {
 			trial.send(1, 208);
 			QueueApp app = trial.start("kafka-queue.defaults.dispatch.max-in-flight=8");
 			hold.awaitArrived(8);
-			QueueApp.eventually().until(() -> Trial.queue(app).figures().buffered() == 200);
+			QueueFigures figures = Trial.queue(app).figures();
+			QueueApp.eventually().until(() -> figures.buffered() == 200);
 
 			CompletableFuture<Void> closed = aside(app::close);
 			awaitDraining(app);
+			// The container counts as stopped a moment before its consumer begins to
+			// drain.
+			QueueApp.eventually().until(() -> figures.buffered() == 0);
 			assertThat(closed).isNotDone();
 			hold.release();
 			closed.orTimeout(10, TimeUnit.SECONDS).join();
