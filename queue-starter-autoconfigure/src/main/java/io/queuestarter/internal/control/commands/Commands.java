@@ -468,7 +468,7 @@ public final class Commands {
 					this.queue.engines()
 						.stream()
 						.collect(Collectors.toMap(LaneEngine::lane, (engine) -> LiveSetting.limitsOf(engine, limits))),
-					this.keyCommands.directives()));
+					this.keyCommands.directives(), Map.of()));
 		List<Command> before = this.followed;
 		this.followed = inForce;
 		inForce.stream()

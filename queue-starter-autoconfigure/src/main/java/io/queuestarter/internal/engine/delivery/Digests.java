@@ -27,7 +27,8 @@ public final class Digests {
 		return (value.length > MAX_PLAIN_LENGTH) ? sha256().digest(value) : value;
 	}
 
-	static String ifLong(String value) {
+	/** A tenant's name as records in memory have it. A result stays as it is. */
+	public static String ifLong(String value) {
 		return (value.length() > MAX_PLAIN_LENGTH)
 				? Base64.getEncoder().encodeToString(sha256().digest(value.getBytes(StandardCharsets.UTF_8))) : value;
 	}

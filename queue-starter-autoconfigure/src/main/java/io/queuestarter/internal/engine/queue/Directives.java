@@ -7,6 +7,7 @@ import java.util.Set;
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.admission.KeyDirective;
 import io.queuestarter.internal.engine.ledger.PauseMark;
+import io.queuestarter.internal.engine.pace.TenantDirective;
 import io.queuestarter.internal.engine.queue.limits.Limits;
 
 /**
@@ -20,20 +21,23 @@ import io.queuestarter.internal.engine.queue.limits.Limits;
  * @param marks the marks for commits, by the name that an operator has paused
  * @param limits limits by lane; other lanes have their configured limits
  * @param keys the keys whose records are skipped or dead-lettered
+ * @param tenants pauses and rates by the full name of the tenant
  */
 public record Directives(int request, Set<String> paused, Map<String, PauseMark> marks, Map<String, Limits> limits,
-		List<KeyDirective> keys) {
+		List<KeyDirective> keys, Map<String, TenantDirective> tenants) {
 
 	/**
 	 * For a queue that reads no commands: these directives answer every request, and
 	 * change nothing.
 	 */
-	public static final Directives NONE = new Directives(Integer.MAX_VALUE, Set.of(), Map.of(), Map.of(), List.of());
+	public static final Directives NONE = new Directives(Integer.MAX_VALUE, Set.of(), Map.of(), Map.of(), List.of(),
+			Map.of());
 
 	public Directives {
 		paused = OrderedCopy.of(paused);
 		marks = OrderedCopy.of(marks);
 		limits = OrderedCopy.of(limits);
+		tenants = OrderedCopy.of(tenants);
 	}
 
 }

@@ -41,6 +41,7 @@ import io.queuestarter.internal.engine.handler.EarlierPasses;
 import io.queuestarter.internal.engine.handler.decode.ContentDecoders;
 import io.queuestarter.internal.engine.handler.pool.PoolUser;
 import io.queuestarter.internal.engine.outage.Circuits;
+import io.queuestarter.internal.engine.pace.TenantPace;
 import io.queuestarter.internal.engine.queue.limits.Limits;
 import io.queuestarter.internal.engine.queue.limits.Rates;
 import io.queuestarter.internal.engine.queue.runtime.CpuLimiter;
@@ -362,6 +363,14 @@ public final class LaneEngine {
 
 	public void setContentDecoders(ContentDecoders decoders) {
 		this.contentDecoders = decoders;
+	}
+
+	/**
+	 * The rate in force for a tenant, and why its records are held.
+	 * @param tenant its full name, or the name that {@link Delivery#tenant()} gives
+	 */
+	public TenantPace paceOf(String tenant) {
+		return TenantPace.FREE;
 	}
 
 	public StuckHandlers stuckHandlers() {

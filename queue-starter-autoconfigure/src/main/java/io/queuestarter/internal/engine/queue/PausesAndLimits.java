@@ -48,7 +48,7 @@ public final class PausesAndLimits {
 	 * Volatile; set before the directives are applied, so that a partition that is
 	 * assigned meanwhile sees its pause.
 	 */
-	private volatile Directives directives = new Directives(0, Set.of(), Map.of(), Map.of(), List.of());
+	private volatile Directives directives = new Directives(0, Set.of(), Map.of(), Map.of(), List.of(), Map.of());
 
 	/**
 	 * Volatile; the request number of the last directives. It is set after they are
