@@ -33,5 +33,6 @@ type SearchStep = Schemas['SearchStep'];
 type SourcePartition = Schemas['SourcePartition'];
 type StuckCall = Schemas['StuckCall'];
 type Tenant = Schemas['Tenant'];
+type TenantList = Schemas['TenantList'];
 type Thrown = Schemas['Thrown'];
 type Verdict = Schemas['Verdict'];

@@ -11,7 +11,7 @@ type Field = [string, HTMLInputElement | HTMLSelectElement];
 interface View { content: Content; update?: () => Promise<void>; focus?: HTMLElement }
 
 /** Also whether the user may control a queue, and act on its dead letters, and which views the queue has. */
-interface Rights extends Omit<ContentRights, 'anonymous'> { control: boolean; letters: boolean; isReadOnly: boolean; hasLetters: boolean; hasKeys: boolean }
+interface Rights extends Omit<ContentRights, 'anonymous'> { control: boolean; letters: boolean; isReadOnly: boolean; hasLetters: boolean; hasKeys: boolean; hasTenants: boolean }
 
 /** A search in a queue, by its parameters or the name of a list. */
 interface RecordQuery { id: string; list?: string; query?: Record<string, string>; none?: string; isByDueTime?: boolean }

@@ -158,7 +158,8 @@ public class QueueSearchEndpoint {
 	 *
 	 * @param records at most 50 records of this step: the latest, or those that are due
 	 * first
-	 * @param matched number of all records that this step has found
+	 * @param matched number of records that this step has found and no earlier step has
+	 * counted
 	 * @param scanned offsets searched since the start
 	 * @param toScan offsets to search in total
 	 * @param complete whether the search is over; if it could not compare some records,

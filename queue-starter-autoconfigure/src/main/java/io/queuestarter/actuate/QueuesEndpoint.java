@@ -21,7 +21,7 @@ import io.queuestarter.internal.actuate.answer.PartitionRecords;
 import io.queuestarter.internal.actuate.answer.Problem;
 import io.queuestarter.internal.actuate.answer.QueueDetail;
 import io.queuestarter.internal.actuate.answer.QueueSummary;
-import io.queuestarter.internal.actuate.answer.TenantDetail;
+import io.queuestarter.internal.actuate.answer.TenantList;
 import io.queuestarter.internal.actuate.command.DeadLetterActions;
 import io.queuestarter.internal.actuate.command.GroupCommands;
 import io.queuestarter.internal.actuate.command.KeyActions;
@@ -29,10 +29,12 @@ import io.queuestarter.internal.actuate.command.QueueAudit;
 import io.queuestarter.internal.actuate.command.QueueCommands;
 import io.queuestarter.internal.actuate.content.ContentView;
 import io.queuestarter.internal.actuate.content.GroupContents;
+import io.queuestarter.internal.actuate.content.TenantNames;
 import io.queuestarter.internal.actuate.guard.NotOnCloudFoundry;
 import io.queuestarter.internal.actuate.guard.OperationGuard;
 import io.queuestarter.internal.actuate.guard.PayloadAccess;
 import io.queuestarter.internal.base.clock.Deadline;
+import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
 import io.queuestarter.internal.control.browse.scan.RecordLookup;
@@ -44,10 +46,13 @@ import io.queuestarter.internal.spring.outbox.OutboxWatch;
 import io.queuestarter.internal.view.observe.DeadLetterWatch;
 import io.queuestarter.internal.view.observe.Doctor;
 import io.queuestarter.internal.view.report.Reports;
+import io.queuestarter.internal.view.report.status.TenantStatus;
 import io.queuestarter.internal.view.report.verdict.Group;
 import io.queuestarter.internal.view.report.verdict.GroupDetail;
 import io.queuestarter.internal.view.report.verdict.GroupSummary;
+import io.queuestarter.internal.view.report.verdict.GroupTenants;
 import io.queuestarter.internal.view.report.verdict.KeyVerdict;
+import io.queuestarter.internal.view.report.verdict.TenantVerdict;
 
 /**
  * Endpoint {@code queues}: shows the queues, their partitions and their unfinished
@@ -74,6 +79,8 @@ public class QueuesEndpoint {
 	private final KeyActions keyActions;
 
 	private final RecordLookup lookup;
+
+	private final TenantNames tenantNames = new TenantNames();
 
 	private final PayloadAccess access;
 
@@ -141,29 +148,45 @@ public class QueuesEndpoint {
 	 * other views of the queue.
 	 * @param id id of the queue
 	 * @param partition name of the partition, such as {@code trips-0}; or {@code keys}
-	 * for the keys that wait, {@code tenants} for the largest tenants, {@code history}
-	 * for the last hour, or {@code access} for what the user may see
+	 * for the keys that wait, {@code tenants} for the worst tenants, {@code history} for
+	 * the last hour, or {@code access} for what the user may see
 	 * @param securityContext the user
+	 * @param name with {@code tenants}, the one tenant to show
 	 * @return the {@link PartitionRecords} or the other view; {@code null} if the queue
 	 * does not exist, or no instance reports on the partition
 	 */
 	@ReadOperation
 	public @Nullable Object records(@Selector String id, @Selector String partition,
-			@Nullable SecurityContext securityContext) {
+			@Nullable SecurityContext securityContext, @Nullable String name) {
 		Queue queue = this.queues.find(id).orElse(null);
 		if (queue == null) {
 			return null;
 		}
 		ContentView contents = this.access.contents(queue, securityContext, MAX_CONTENT_LENGTH);
+		if (StringUtils.hasLength(name) && !partition.equals("tenants")) {
+			throw new InvalidParameterException("name", name, List.of("omit it unless the path ends in /tenants"));
+		}
 		return switch (partition) {
 			case "access" ->
 				new ContentRights(this.access.isShownTo(securityContext), this.access.maySearchKeys(securityContext),
 						securityContext == null || securityContext.getPrincipal() == null);
 			case "history" -> this.reports.history(queue);
-			case "tenants" -> new TenantList(TenantDetail.largest(queue, this.reports.of(queue), contents));
+			case "tenants" -> StringUtils.hasLength(name) ? tenant(queue, name, contents, securityContext)
+					: TenantList.worst(contentsOnAll(queue, contents), this.tenantNames);
 			case "keys" -> KeyList.of(queue, contentsOnAll(queue, contents));
 			default -> PartitionRecords.of(queue, partition, contentsOnAll(queue, contents));
 		};
+	}
+
+	private TenantList tenant(Queue queue, String given, ContentView contents, @Nullable SecurityContext user) {
+		this.access.requireTenantNames(user);
+		if (queue.engines().stream().allMatch((lane) -> lane.settings().properties().sharingHeader() == null)) {
+			throw new InvalidParameterException("name", given,
+					List.of("omit it, or set dispatch.tenant-header, without which the queue has no tenants"));
+		}
+		String name = LenientHeaders.unquoted(given);
+		Group group = this.reports.withTenant(queue, TenantStatus.idOf(queue, name));
+		return TenantList.named(name, new GroupContents(queue, group, contents, this.lookup, this.lookup.deadline()));
 	}
 
 	/**
@@ -256,10 +279,11 @@ public class QueuesEndpoint {
 
 	private QueueSummary summary(Queue queue, Group group, Deadline deadline) {
 		SecurityContext user = OperationGuard.currentUser();
-		GroupSummary all = GroupSummary.of(group, queue);
+		GroupContents contents = new GroupContents(queue, group, this.access.contents(queue, user, MAX_CONTENT_LENGTH),
+				this.lookup, deadline);
+		GroupSummary all = GroupSummary.of(queue, new TenantVerdict(GroupTenants.of(group, queue),
+				(tenant) -> this.tenantNames.inVerdict(tenant, contents)));
 		if (queue.settings().properties().isOrdered() && this.access.isShownTo(user)) {
-			GroupContents contents = new GroupContents(queue, group,
-					this.access.contents(queue, user, MAX_CONTENT_LENGTH), this.lookup, deadline);
 			all = all.with(new KeyVerdict(group, contents).addTo(all.verdict(), all.load().backlog()));
 		}
 		return QueueSummary.of(queue, this.deadLetters.depth(queue), all);
@@ -279,15 +303,6 @@ public class QueuesEndpoint {
 	 * @param outbox the outbox of the service, or {@code null} without one
 	 */
 	public record QueueList(String instance, String scope, List<QueueSummary> queues, @Nullable OutboxStatus outbox) {
-
-	}
-
-	/**
-	 * Response for the tenants of a queue.
-	 *
-	 * @param tenants the five with most slots, on all instances
-	 */
-	public record TenantList(List<TenantDetail> tenants) {
 
 	}
 

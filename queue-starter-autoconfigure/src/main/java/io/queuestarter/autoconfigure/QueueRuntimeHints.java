@@ -17,6 +17,7 @@ import io.queuestarter.actuate.QueueSearchEndpoint;
 import io.queuestarter.actuate.QueuesEndpoint;
 import io.queuestarter.context.ContextInterceptor;
 import io.queuestarter.internal.actuate.answer.PartitionRecords;
+import io.queuestarter.internal.actuate.answer.TenantList;
 import io.queuestarter.internal.base.names.StarterRelease;
 import io.queuestarter.internal.base.reflect.PrivateField;
 import io.queuestarter.internal.control.jobs.model.JobView;
@@ -60,7 +61,7 @@ final class QueueRuntimeHints implements RuntimeHintsRegistrar {
 					MemberCategory.INVOKE_PUBLIC_CONSTRUCTORS);
 		new BindingReflectionHintsRegistrar().registerReflectionHints(hints.reflection(), KafkaQueueProperties.class,
 				Status.class, Sample.class, JournalPage.class, JobView.class, LastHour.class, PartitionRecords.class,
-				QueuesEndpoint.TenantList.class, QueuesEndpoint.ContentRights.class, QueueSearchEndpoint.Found.class);
+				TenantList.class, QueuesEndpoint.ContentRights.class, QueueSearchEndpoint.Found.class);
 		Stream.of(PrivateField.values()).forEach((field) -> field.find().ifPresent(hints.reflection()::registerField));
 		Stream
 			.of("kotlinx.coroutines.Job", "kotlinx.coroutines.future.FutureKt", "kotlin.coroutines.CoroutineContext",

@@ -87,9 +87,10 @@ paths:
   /queues/{id}/tenants:
     get:
       operationId: getTenants
-      summary: Show the tenants with the most running records
+      summary: Show the worst tenants, or one by its name
       parameters:
         - $ref: '#/components/parameters/queue'
+        - { name: name, in: query, schema: { type: string }, description: "The whole name of the one tenant to show. It needs the right to see payloads" }
       responses:
         '200': { description: The tenants, content: { application/json: { schema: { $ref: '#/components/schemas/TenantList' } } } }
         '404': { description: No such queue }
@@ -810,22 +811,39 @@ components:
         finishedKeys: { type: integer, x-right: read, description: "How many of them have no covered record left" }
         advice: { type: [string, 'null'], x-right: read, description: "Why it waits or was only partly carried out, and what to do" }
     TenantList:
-      description: The largest tenants of a queue
-      x-java: QueuesEndpoint.TenantList
+      description: The tenants of a queue, on all instances
+      x-java: TenantList
       type: object
-      required: [tenants]
+      required: [tenants, truncated, unread, complete]
       properties:
-        tenants: { type: array, items: { $ref: '#/components/schemas/Tenant' }, x-right: read, description: "The five with most slots, on all instances" }
+        tenants: { type: array, items: { $ref: '#/components/schemas/Tenant' }, x-right: read, description: "Up to 100, the worst first. A tenant appears once for each lane" }
+        truncated: { type: boolean, x-right: read, description: "Whether there are further tenants, which can be found by name" }
+        unread: { type: integer, format: int64, x-right: read, description: Number of unfinished records whose tenant is not known yet }
+        complete: { type: boolean, x-right: read, description: Whether the tenants of all partitions are reported }
     Tenant:
-      description: "The load of one tenant, summed over all instances"
+      description: "One tenant in one lane, summed over all instances"
       x-java: TenantDetail
       type: object
-      required: [name, lane, inFlight, instances]
+      required: [name, exactName, lane, state, backlog, estimated, atLeast, oldest, inFlight, perSecond, rate, rateChanged, error, failed, message, stops, instances, actions]
       properties:
-        name: { type: [string, 'null'], x-right: payloads, description: "Value of its header, hidden and masked like any header; empty for records without it, and null if only other instances know it" }
+        name: { type: [string, 'null'], x-right: payloads, description: "Value of its header, hidden and masked like any header; empty for records without it, and null if it could not be read" }
+        exactName: { type: boolean, x-right: read, description: "Whether that is the whole, unmasked name, which commands need" }
         lane: { type: string, x-right: read, description: Its lane }
+        state: { $ref: '#/components/schemas/TenantState', x-right: read, description: What its records do }
+        backlog: { type: integer, format: int64, x-right: read, description: "Its records that are due and unfinished, including those in flight" }
+        estimated: { type: boolean, x-right: read, description: "Whether that number is rough, because some wait in the log" }
+        atLeast: { type: boolean, x-right: read, description: "Whether it may have further and older records, which no instance has read or reported" }
+        oldest: { type: [string, 'null'], format: date-time, x-right: read, description: "Timestamp of the oldest counted record, or null if unknown" }
         inFlight: { type: integer, x-right: read, description: Its records in flight }
+        perSecond: { type: [number, 'null'], x-right: read, description: "Attempts that it has started per second, lately; null if unknown" }
+        rate: { type: [string, 'null'], x-right: read, description: "Its limit, such as `30/m`; null if none is known" }
+        rateChanged: { type: boolean, x-right: read, description: Whether an operator has set that limit }
+        error: { type: [string, 'null'], x-right: read, description: "Class and location of its last exception within ten minutes, or null" }
+        failed: { type: [string, 'null'], format: date-time, x-right: read, description: "When that was thrown, or null" }
+        message: { type: [string, 'null'], x-right: payloads, description: "Its message, hidden and masked; null without an exception, or if only another instance knows it" }
+        stops: { type: [string, 'null'], x-right: read, description: "The ordered partition that its held records stop, or null" }
         instances: { type: array, items: { type: string }, x-right: read, description: The instances that report it }
+        actions: { type: array, items: { type: string }, x-right: read, description: "The actions that would have an effect. `rate` and `reset-rate` stand for a change of its limit" }
     ContentRights:
       description: What the user may learn about the content of records
       x-java: QueuesEndpoint.ContentRights
@@ -849,7 +867,7 @@ components:
       required: [records, matched, scanned, toScan, complete, nextCursor, gaps]
       properties:
         records: { type: array, items: { $ref: '#/components/schemas/FoundRecord' }, x-right: read, description: "At most 50 records of this step: the latest, or those that are due first" }
-        matched: { type: integer, format: int64, x-right: read, description: Number of all records that this step has found }
+        matched: { type: integer, format: int64, x-right: read, description: Number of records that this step has found and no earlier step has counted }
         scanned: { type: integer, format: int64, x-right: read, description: Offsets searched since the start }
         toScan: { type: integer, format: int64, x-right: read, description: Offsets to search in total }
         complete: { type: boolean, x-right: read, description: "Whether the search is over; if it could not compare some records, only an empty last step says so" }
@@ -1194,6 +1212,11 @@ components:
       x-java: Command.Action
       type: string
       examples: [PAUSE, RETRY, DEAD_LETTER, SKIP, LIMIT, GIVE_UP, PAUSE_JOB, RESUME_JOB, CANCEL_JOB, END_SEARCH, RETRY_ALL, SKIP_KEY, DEAD_LETTER_KEY]
+    TenantState:
+      description: "What the records of a tenant do. If several states apply, the first counts"
+      x-java: TenantState
+      type: string
+      examples: [PAUSED, ZERO_RATE, DOWN, BUSY, FAILING, UNKNOWN_RATE, LIMITED, RUNNING, WAITING, UNKNOWN, IDLE]
     FindingKind:
       description: The kind of a finding
       x-java: Finding.Kind

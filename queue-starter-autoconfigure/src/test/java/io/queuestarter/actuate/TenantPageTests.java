@@ -55,7 +55,8 @@ class TenantPageTests extends BrowserVisits {
 			visit(first, "", null, (page) -> {
 				link(page, Charges.ID).click();
 				Locator largest = page.getByRole(AriaRole.ROW).filter(new Locator.FilterOptions().setHasText(MARKUP));
-				PlaywrightAssertions.assertThat(largest).containsText("40");
+				PlaywrightAssertions.assertThat(largest).containsText("3,000");
+				PlaywrightAssertions.assertThat(largest).containsText("40 running");
 				PlaywrightAssertions.assertThat(page.getByText("waits for the limit of its tenant").first())
 					.isVisible();
 				// Unlike scrollIntoViewIfNeeded, this survives a refresh of the row.
@@ -63,6 +64,7 @@ class TenantPageTests extends BrowserVisits {
 				look(page, "tenants");
 			});
 			assertThat(Http.actuator(second).get("queues/charges/tenants").at("/tenants/0/name")).isEqualTo("***");
+			assertThat(Http.actuator(second).get("queues/charges/tenants?name=visa").status()).isEqualTo(403);
 			handlers.forEach((each) -> each.hold.release());
 			RigService.patiently().until(processed, (count) -> count == 3_200);
 		}

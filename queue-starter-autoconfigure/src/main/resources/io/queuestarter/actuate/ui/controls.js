@@ -195,6 +195,67 @@ async function actOnFailingKeys(id, [action, label, done, effect]) {
   return given ? command([id], { action, planId: plan.planId, ...given }, `${done} ${keys}`) : '';
 }
 
+const TENANT_ACTIONS = [
+  ['dead-letter-tenant', 'Dead-letter', 'Dead-lettered', 'They go to the dead-letter topic, from where they can be retried.'],
+  ['skip-tenant', 'Skip', 'Skipped', 'They are not processed, and no dead letters are written.']
+];
+
+/**
+ * Shows the plan of an action on the records of a tenant, and executes it.
+ * @param {string} id
+ * @param {string} tenant
+ * @param {string} what the tenant in words
+ * @param {string[]} kind a row of TENANT_ACTIONS
+ */
+async function actOnTenant(id, tenant, what, [action, label, done, effect]) {
+  say('Counting the records of the tenant ...');
+  /** @type {{ command: CommandResult }} */
+  const { command: { plan } } = await send(['queues', id], { action, tenant });
+  say('');
+  if (!plan) {
+    return '';
+  }
+  const records = `${plan.estimated ? 'an estimated ' : ''}${some(plan.records, 'record')} of ${what}`;
+  const given = await ask([h('p', { id: 'tenant-plan' }, h('strong', {}, `${label} ${records}? `), effect),
+    h('p', {}, 'This covers all its unfinished records, in all lanes. An estimate may leave out many. Records that are sent from now on are left alone. A running handler may still finish its work.')], label);
+  return given ? command([id], { action, planId: plan.planId, ...given }, `${done} ${records}`) : '';
+}
+
+/**
+ * The buttons for a tenant.
+ * @param {string} id
+ * @param {string} tenant its exact name
+ * @param {Tenant} figures
+ * @param {string} place makes the ids of the buttons unique
+ */
+export function tenantControls(id, tenant, { actions, rate }, place) {
+  const what = tenant ? `tenant '${tenant}'` : 'the tenant without a name';
+  /**
+   * @param {string} action
+   * @param {string} label
+   * @param {() => Promise<string>} run
+   */
+  const button = (action, label, run) => actions.includes(action) && h('button', { id: `${action}-tenant-${place}`, ariaLabel: `${label}: ${what}`,
+    className: action === 'skip-tenant' ? 'danger' : action === 'resume' ? 'go' : '', onclick: () => act(run) }, label);
+  return may(id).control && actions.length > 0 && h('div', { className: 'buttons' },
+    button('pause', 'Pause', async () => {
+      const given = await ask(`Pause ${what} on all instances? Its records in flight finish, and no others start.`, 'Pause', { duration: lasting('until I resume it') });
+      return given ? command([id], { action: 'pause', tenant, ...given }, 'Paused ' + what) : '';
+    }),
+    button('resume', 'Resume', () => command([id], { action: 'resume', tenant }, 'Resumed ' + what)),
+    button('rate', 'Set rate', async () => {
+      const given = await ask(`Limit ${what} on all instances together? Now: ${rate ?? 'no limit'}.`, 'Set rate',
+        { value: ['New rate', h('input', { required: true, placeholder: '50, 30/m or 1000/h' })], duration: lasting('until I reset it') });
+      return given ? command([id, 'rate'], { tenant, ...given }, 'Limited ' + what) : '';
+    }),
+    button('reset-rate', 'Reset rate', () => command([id, 'rate'], { tenant, value: 'configured' }, 'Reset the rate of ' + what)),
+    TENANT_ACTIONS.map((kind) => button(kind[0], kind[1], () => actOnTenant(id, tenant, what, kind))),
+    button('cancel-tenant', 'Stop the action', async () => {
+      const given = await ask(`Stop ending the records of ${what}? Its remaining records then run.`, 'Stop');
+      return given ? command([id], { action: 'cancel-tenant', tenant, ...given }, 'Stopped') : '';
+    }));
+}
+
 /**
  * The buttons for all failing keys of a queue.
  * @param {string} id

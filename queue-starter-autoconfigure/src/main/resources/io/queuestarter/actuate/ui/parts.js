@@ -25,8 +25,8 @@ export function signed(level, text, isLarge = false) {
  */
 export function verdict(id, { verdict: judged, deadLetters }, isLarge = false) {
   const letters = judged.exception ? link('letters', id, judged.exception) : Boolean(deadLetters) && link('letters', id);
-  // Keys and messages stay as they are, even if they look like durations.
-  return signed(judged.level, [/[Kk]ey '/.test(judged.text) ? judged.text : readable(judged.text), judged.partition && [' ', h('a', { href: link('queue', id, judged.partition), id: 'held-' + id }, 'Show it')],
+  // Keys, tenants and messages stay as they are, even if they look like durations.
+  return signed(judged.level, [/(?:[Kk]ey|[Tt]enants?|header\),?(?: and)?) '/.test(judged.text) ? judged.text : readable(judged.text), judged.partition && [' ', h('a', { href: link('queue', id, judged.partition), id: 'held-' + id }, 'Show it')],
     letters && [' ', h('a', { href: letters, id: 'failed-' + id }, 'Show the dead letters')]], isLarge);
 }
 
@@ -43,7 +43,7 @@ export const missing = (problem) => problem && h('details', { id: 'missing', cla
  * @param {string} current name of the view
  */
 export function head(id, current) {
-  const tabs = { queue: 'Overview', ...(may(id).hasKeys && { keys: 'Keys' }), search: 'Find a record', retries: 'Retries', scheduled: 'Scheduled',
+  const tabs = { queue: 'Overview', ...(may(id).hasKeys && { keys: 'Keys' }), ...(may(id).hasTenants && { tenants: 'Tenants' }), search: 'Find a record', retries: 'Retries', scheduled: 'Scheduled',
     ...(may(id).hasLetters && { letters: 'Dead letters' }) };
   return [h('h1', {}, 'Queue ', h('a', { href: link('queue', id) }, id)), h('nav', { className: 'tabs', ariaLabel: 'Views of the queue' },
     Object.entries(tabs).map(([view, name]) => h('a', { href: link(view, id), ariaCurrent: view === current ? 'page' : null }, name))), onlyLooks(id)];

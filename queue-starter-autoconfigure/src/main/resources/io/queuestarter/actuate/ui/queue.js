@@ -6,7 +6,7 @@ import { freeKey, giveUp, limits, pause, recordControls } from './controls.js';
 import { bar, h, legend, link, quiet, show, table, withCommands } from './dom.js';
 import { inTrouble, keysOf, troubledKeys } from './keys.js';
 import { content, describe, head, messageOf, missing, stack, verdict } from './parts.js';
-import { tenants } from './tenants.js';
+import { worstTenants } from './tenants.js';
 import { duration, exactly, number, plain, seconds, some, time, upTo, waits } from './words.js';
 
 /** So many records that hold a partition are shown above the charts. */
@@ -169,7 +169,7 @@ export function queue(id) {
   return { content: [head(id, 'queue'), top, plots.element, bottom], update: async () => {
     /** @type {[QueueDetail, QueueHistory, KeyList | null]} */
     const [detail, history, keys] = await Promise.all([get(['queues', id]), updates++ % 5 === 0 ? get(['queues', id, 'history']) : drawn, keysOf(id)]);
-    const troubled = await trouble(id, detail, keys);
+    const troubled = await Promise.all([trouble(id, detail, keys), worstTenants(id)]);
     drawn = history;
     const { all } = detail.summary;
     if (!all.complete && Date.now() > askAt) {
@@ -183,6 +183,6 @@ export function queue(id) {
       h('div', { className: 'buttons' }, detail.pauses.filter(({ target }) => target && !detail.all.lanes.some((lane) => lane.name === target)).map(({ target }) => pause(id, detail.pauses, target))),
       detail.all.toGiveUp > 0 && giveUp(id, detail.all.toGiveUp), troubled, figures(detail, history, keys), freshFirst(all.load.freshFirst));
     plots.draw(history.samples, history.starts);
-    show(bottom, await tenants(detail), tables(id, detail, committed));
+    show(bottom, tables(id, detail, committed));
   } };
 }

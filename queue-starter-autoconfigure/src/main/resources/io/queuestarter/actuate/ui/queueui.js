@@ -16,6 +16,7 @@ const REFRESH = 1000;
 const VIEWS = new Map([
   ['queue', async (id, part) => part ? (await import('./partition.js')).partition(id, part) : (await import('./queue.js')).queue(id)],
   ['keys', async (id) => (await import('./keys.js')).keys(id)],
+  ['tenants', async (id, name) => (await import('./tenants.js')).tenants(id, name)],
   ['find', async (key) => (await import('./search.js')).find(key)],
   ['search', async (id, by, text) => (await import('./search.js')).search(id, by, text)],
   ['retries', async (id) => (await import('./search.js')).retries(id)],

@@ -51,7 +51,7 @@ export function run({ id, list, query = {}, none = 'No record matches.', isByDue
   const found = new Map();
   /** @type {Set<string>} */
   const gaps = new Set();
-  let unlisted = 0;
+  let matched = 0;
   let isStopped = false;
   const due = (/** @type {FoundRecord} */ { until }) => until ? Date.parse(until) : 0;
   /** @type {(one: FoundRecord, other: FoundRecord) => number} */
@@ -64,7 +64,7 @@ export function run({ id, list, query = {}, none = 'No record matches.', isByDue
    */
   function display({ complete, scanned, toScan, nextCursor }, goesOn) {
     const text = `${number(scanned)} of ${some(toScan, 'record')} searched, the latest first.`;
-    const all = found.size + unlisted;
+    const all = Math.max(found.size, matched);
     show(results, [...gaps].map((gap) => h('p', { className: 'bad' }, gap)),
       table('Records of ' + id, ['Record', 'State', 'Now at', 'Content'], [...found.values()].sort(order).slice(0, MOST_SHOWN).map((record) => row(id, record)), complete ? none : nextCursor ? 'No match so far.' : 'No match among the records that could be compared.'),
       all > MOST_SHOWN && quiet(isByDueTime ? `Of ${number(all)}, the ${MOST_SHOWN} that are due first.` : `The latest ${MOST_SHOWN}.`),
@@ -84,7 +84,7 @@ export function run({ id, list, query = {}, none = 'No record matches.', isByDue
       // An unresolved letter or a waiting copy says more than an earlier letter or the original.
       step.records.filter((record) => !found.has(nameOf(record)) || !['RESOLVED', 'SETTLED'].includes(record.state)).forEach((record) => found.set(nameOf(record), record));
       step.gaps.forEach((gap) => gaps.add(gap));
-      unlisted += step.matched - step.records.length;
+      matched += step.matched;
       // Once everything is read, a cursor leads only to an empty page.
       step.nextCursor = step.scanned < step.toScan ? step.nextCursor : null;
       const goesOn = Boolean(step.nextCursor) && step.scanned < bound && !isStopped && results.isConnected;

@@ -15,7 +15,7 @@ const known = new Map();
  * Until an instance says otherwise, the page offers everything.
  * @type {Rights}
  */
-const ALL = { payloads: true, keyLookup: true, control: true, letters: true, isReadOnly: false, hasLetters: true, hasKeys: false };
+const ALL = { payloads: true, keyLookup: true, control: true, letters: true, isReadOnly: false, hasLetters: true, hasKeys: false, hasTenants: false };
 
 /** Must follow each login. */
 export function forgetRights() {
@@ -53,7 +53,8 @@ export async function learnRights(id) {
     /** @type {[number, number, QueueDetail | null]} */
     const [control, letters, detail] = await Promise.all([statusOf('queues', id), statusOf('queuedlq', id), get(['queues', id]).catch(() => null)]);
     known.set(id, { ...content, control: allows(control), letters: allows(letters), isReadOnly: control === 405,
-      hasLetters: detail?.summary.writesLetters !== false, hasKeys: /^key$/i.test(detail?.settings.ordering?.value ?? 'key') });
+      hasLetters: detail?.summary.writesLetters !== false, hasKeys: /^key$/i.test(detail?.settings.ordering?.value ?? 'key'),
+      hasTenants: !detail || Object.keys(detail.settings).some((key) => /(tenant|key)-header$/.test(key)) });
   }
 }
 

@@ -1,40 +1,110 @@
-// The tenants of a queue that have most slots.
+// The tenants of a queue: the worst, or one by its name.
 
 import { get } from './api.js';
-import { bar, h, quiet, table } from './dom.js';
-import { number } from './words.js';
+import { tenantControls } from './controls.js';
+import { h, link, quiet, show, table } from './dom.js';
+import { go, head, NOT_BLANK } from './parts.js';
+import { may } from './rights.js';
+import { number, readable, some, time } from './words.js';
+
+/** The overview shows this many tenants. */
+const MOST_IN_OVERVIEW = 5;
+
+/** @type {Record<string, [string, string?]>} */
+const STATES = { PAUSED: ['Paused', 'by an operator'], ZERO_RATE: ['Paused', 'by a rate of zero'], DOWN: ['Down', 'paused until a trial succeeds'],
+  BUSY: ['Busy', 'its service has asked for a delay'], FAILING: ['Failing'], UNKNOWN_RATE: ['Waits', 'for the application to name its rate'],
+  LIMITED: ['Limited', 'by its rate or its slots'], RUNNING: ['Running'], WAITING: ['Waits'], IDLE: ['Idle'], UNKNOWN: ['Unknown', 'an instance has not answered'] };
 
 /** @param {Tenant} tenant */
 function nameOf({ name, instances }) {
   if (typeof name !== 'string') {
-    return quiet('see the page of ' + instances[0]);
+    return quiet('could not be read', instances.length > 0 && '; see the page of ' + instances[0]);
   }
   if (name === '***') {
     return quiet('hidden');
   }
-  return name || quiet('without the header');
+  return name ? h('p', { className: 'name brief' }, name) : quiet('without the header');
+}
+
+/** @param {Tenant} tenant */
+function stateOf({ state, stops }) {
+  const [name, cause] = STATES[state] ?? STATES.UNKNOWN;
+  return [h('strong', { className: state === 'DOWN' || state === 'FAILING' ? 'bad' : '' }, name), cause && quiet(cause), stops && h('p', { className: 'bad' }, 'stops ' + stops)];
+}
+
+/** @param {Tenant} tenant */
+function backlogOf({ state, backlog, estimated, atLeast, inFlight }) {
+  return state === 'UNKNOWN' ? 'unknown' : [atLeast && 'at least ', estimated && 'about ', number(backlog), inFlight > 0 && quiet(number(inFlight) + ' running')];
 }
 
 /**
- * @param {QueueDetail} detail
+ * @param {string} id
+ * @param {Tenant} tenant
+ */
+function exceptionOf(id, { error, failed, message }) {
+  const isShown = may(id).payloads && Boolean(message);
+  // The queue writes the message of a timeout itself.
+  const text = message === '***' ? 'The message is hidden.' : error?.startsWith('java.util.concurrent.TimeoutException') ? readable(message ?? '') : message;
+  return error && [isShown && h('p', { className: 'bad exact message' }, text), isShown ? quiet(error) : h('p', { className: 'bad' }, error), failed && quiet(time(failed))];
+}
+
+/**
+ * @param {string} id
+ * @param {Tenant[]} shown
+ * @param {string} [typed] the name that the user has looked for
+ */
+const tenantTable = (id, shown, typed) => table('Tenants', ['Tenant', 'State', '#Backlog', 'Oldest record', '#Calls per second', 'Last exception', 'Control'], shown.map((tenant) => {
+  const { name, exactName, lane, backlog, oldest, perSecond, rate, rateChanged } = tenant;
+  const exact = exactName ? name : typed;
+  return [[nameOf(tenant), lane !== 'default' && quiet('lane ' + lane)], stateOf(tenant), backlogOf(tenant), oldest ? time(oldest) : backlog > 0 && quiet('unknown'),
+    [typeof perSecond === 'number' ? number(perSecond) : 'unknown', rate && quiet(h('span', { className: rateChanged ? 'changed' : '' }, 'limit ' + rate))], exceptionOf(id, tenant),
+    typeof exact === 'string' && tenantControls(id, exact, tenant, `${lane}-${exact}`)];
+}), 'No tenant has had a record lately.');
+
+/**
+ * Says what the figures leave out.
+ * @param {TenantList} found
+ */
+const gaps = ({ tenants: listed, unread, complete }) => [
+  !complete && h('p', { className: 'bad' }, 'Some partitions have no report on their tenants, so tenants and records may be missing.'),
+  unread > 0 && quiet(`Not counted: ${some(unread, 'record')} whose tenant is not known yet.`),
+  listed.some(({ name }) => name === '***') && quiet('Names are hidden like other headers.')];
+
+/**
+ * The tenants in the overview of a queue.
+ * @param {string} id
  * @returns {Promise<Content>}
  */
-export async function tenants({ summary, settings, all: { lanes } }) {
-  if (!Object.keys(settings).some((key) => /(tenant|key)-header$/.test(key))) {
+export async function worstTenants(id) {
+  if (!may(id).hasTenants) {
     return null;
   }
-  /** @type {Tenant[] | null} */
-  const largest = await get(['queues', summary.id, 'tenants']).then((answer) => answer.tenants, () => null);
-  if (!largest) {
+  /** @type {TenantList | null} */
+  const found = await get(['queues', id, 'tenants']).catch(() => null);
+  if (!found) {
     return quiet('The tenants could not be read.');
   }
-  const rows = largest.map((tenant) => {
-    const lane = lanes.find(({ name }) => name === tenant.lane);
-    const { limit } = lane ?? summary.all.load;
-    return [[nameOf(tenant), lane && quiet('lane ' + lane.name)],
-      bar(`${number(tenant.inFlight)} of ${number(limit)} slots`, [['busy', tenant.inFlight], ['rest', Math.max(0, limit - tenant.inFlight)]]),
-      number(tenant.inFlight)];
-  });
-  return rows.length > 0 && [h('h2', {}, 'Tenants with most slots'), table('Tenants', ['Tenant', 'Share of the slots', '#Running'], rows),
-    largest.some(({ name }) => name === '***') && quiet('Names are hidden like other headers, because you may not see the content of records.')];
+  return found.tenants.length > 0 && [h('h2', {}, 'Tenants, the worst first'), tenantTable(id, found.tenants.slice(0, MOST_IN_OVERVIEW)), gaps(found),
+    found.tenants.length > MOST_IN_OVERVIEW && quiet(h('a', { href: link('tenants', id), id: 'more-tenants' }, 'Show more tenants'))];
+}
+
+/**
+ * @param {string} id
+ * @param {string} [typed] the name of the one tenant to show
+ * @returns {View}
+ */
+export function tenants(id, typed) {
+  const name = may(id).payloads && typed ? typed : undefined;
+  const input = h('input', { required: true, type: 'search', value: name ?? '', ...NOT_BLANK });
+  const body = h('div', {}, name && quiet('Asking the instances ...'));
+  const form = may(id).payloads && h('form', { role: 'search', onsubmit: (event) => {
+    event.preventDefault();
+    go(link('tenants', id, input.value));
+  } }, h('label', {}, 'Name of a tenant', input), h('button', { className: 'go' }, 'Find'));
+  return { content: [head(id, 'tenants'), form, body], update: async () => {
+    /** @type {TenantList} */
+    const found = await get(['queues', id, 'tenants'], name ? { name } : {});
+    show(body, tenantTable(id, found.tenants, name), gaps(found), found.truncated && quiet('These are the worst tenants. Any other can be found by its name.'),
+      name && quiet('The whole name must match, also in its case. ', h('a', { href: link('tenants', id) }, 'Show the worst tenants')));
+  } };
 }

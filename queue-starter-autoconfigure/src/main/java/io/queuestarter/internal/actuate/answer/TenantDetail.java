@@ -1,85 +1,97 @@
 package io.queuestarter.internal.actuate.answer;
 
-import java.util.Comparator;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.internal.actuate.content.ContentView;
 import io.queuestarter.internal.actuate.content.Excerpt;
-import io.queuestarter.internal.engine.dispatch.TenantLoad;
-import io.queuestarter.internal.engine.queue.LaneEngine;
+import io.queuestarter.internal.actuate.content.GroupContents;
+import io.queuestarter.internal.actuate.content.TenantNames;
+import io.queuestarter.internal.base.names.WrittenRate;
+import io.queuestarter.internal.engine.pace.TenantDirective;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.view.report.status.Report;
+import io.queuestarter.internal.view.report.status.TenantState;
 import io.queuestarter.internal.view.report.status.TenantStatus;
-import io.queuestarter.internal.view.report.verdict.Group;
+import io.queuestarter.internal.view.report.verdict.GroupTenants;
 
 /**
- * The load of one tenant, summed over all instances. Their reports contain only a hash of
- * each tenant's name, so the name can be shown only if this instance knows the tenant,
- * too.
+ * One tenant in one lane, summed over all instances.
  *
  * @param name value of its header, hidden and masked like any header; empty for records
- * without it, and {@code null} if only other instances know it
+ * without it, and {@code null} if it could not be read
+ * @param exactName whether that is the whole, unmasked name, which commands need
  * @param lane its lane
+ * @param state what its records do
+ * @param backlog its records that are due and unfinished, including those in flight
+ * @param estimated whether that number is rough, because some wait in the log
+ * @param atLeast whether it may have further and older records, which no instance has
+ * read or reported
+ * @param oldest timestamp of the oldest counted record, or {@code null} if unknown
  * @param inFlight its records in flight
+ * @param perSecond attempts that it has started per second, lately; {@code null} if
+ * unknown
+ * @param rate its limit, such as {@code 30/m}; {@code null} if none is known
+ * @param rateChanged whether an operator has set that limit
+ * @param error class and location of its last exception within ten minutes, or
+ * {@code null}
+ * @param failed when that was thrown, or {@code null}
+ * @param message its message, hidden and masked; {@code null} without an exception, or if
+ * only another instance knows it
+ * @param stops the ordered partition that its held records stop, or {@code null}
  * @param instances the instances that report it
+ * @param actions the actions that would have an effect; {@code rate} and
+ * {@code reset-rate} stand for a change of its limit
  */
-public record TenantDetail(@Nullable String name, String lane, int inFlight, List<String> instances) {
+public record TenantDetail(@Nullable String name, boolean exactName, String lane, TenantState state, long backlog,
+		boolean estimated, boolean atLeast, @Nullable Instant oldest, int inFlight, @Nullable Double perSecond,
+		@Nullable String rate, boolean rateChanged, @Nullable String error, @Nullable Instant failed,
+		@Nullable String message, @Nullable String stops, List<String> instances, List<String> actions) {
 
-	private static final int MAX_TENANTS = 5;
-
-	/** The tenants with most slots. */
-	public static List<TenantDetail> largest(Queue queue, Group group, ContentView contents) {
-		Map<Key, TenantDetail> sums = new LinkedHashMap<>();
-		for (Report report : group.fresh()) {
-			for (TenantStatus tenant : report.status().tenants()) {
-				sums.merge(new Key(tenant.lane(), tenant.id()),
-						new TenantDetail(null, tenant.lane(), tenant.inFlight(), List.of(group.nameOf(report))),
-						TenantDetail::plus);
+	/**
+	 * Describes a tenant.
+	 * @param name its full name, or {@code null} if that is hidden or unknown
+	 */
+	static TenantDetail of(TenantStatus tenant, @Nullable String name, GroupTenants tenants, GroupContents contents) {
+		Excerpt shown = TenantNames.shown(name, tenant, contents);
+		List<Map.Entry<Report, TenantStatus>> parts = tenants.partsOf(tenant);
+		String position = tenant.errorPosition();
+		Duration age = tenant.errorAge();
+		Instant failed = null;
+		String message = null;
+		for (Map.Entry<Report, TenantStatus> part : parts) {
+			if (position != null && age != null && position.equals(part.getValue().errorPosition())) {
+				failed = contents.queue()
+					.time()
+					.brokerNow()
+					.minus(age)
+					.minus(part.getKey().age())
+					.truncatedTo(ChronoUnit.SECONDS);
+				message = contents.message(part.getKey(), position).withEllipsis();
 			}
 		}
-		Map<Key, Supplier<Excerpt>> names = names(queue, contents);
-		Excerpt unknown = contents.shown() ? Excerpt.NOTHING : Excerpt.HIDDEN;
-		return sums.entrySet()
+		Double rate = tenant.rate();
+		TenantDirective directive = directiveOf(tenant, contents.queue());
+		return new TenantDetail(shown.withEllipsis(), name != null && name.equals(shown.text()), tenant.lane(),
+				tenant.state(), tenant.backlog(), tenant.isEstimate(), tenants.isLowerBound(tenant), tenant.oldest(),
+				tenant.inFlight(), tenant.perSecond(), (rate != null) ? WrittenRate.ofPerSecond(rate).toString() : null,
+				directive.rate() != null, tenant.error(), failed, message, tenant.stops(),
+				parts.stream().map((part) -> tenants.group().nameOf(part.getKey())).sorted().toList(), List.of());
+	}
+
+	private static TenantDirective directiveOf(TenantStatus tenant, Queue queue) {
+		return queue.pausesAndLimits()
+			.tenants()
+			.entrySet()
 			.stream()
-			.sorted(Comparator.comparingInt((sum) -> -sum.getValue().inFlight))
-			.limit(MAX_TENANTS)
-			.map((sum) -> sum.getValue().named(names.getOrDefault(sum.getKey(), () -> unknown).get()))
-			.toList();
-	}
-
-	private static Map<Key, Supplier<Excerpt>> names(Queue queue, ContentView contents) {
-		Map<Key, Supplier<Excerpt>> names = new HashMap<>();
-		for (LaneEngine lane : queue.engines()) {
-			String part = "header:" + lane.settings().properties().sharingHeader();
-			for (TenantLoad tenant : contents.shown() ? lane.dispatcher().tenants() : List.<TenantLoad>of()) {
-				names.put(new Key(lane.lane(), TenantStatus.idOf(queue, tenant.name())),
-						() -> contents.of(part, tenant.name()));
-			}
-			// Records without the header are always shown as such. That reveals nothing,
-			// and may point to a misspelt setting.
-			names.put(new Key(lane.lane(), TenantStatus.idOf(queue, "")), () -> new Excerpt("", null, false));
-		}
-		return names;
-	}
-
-	private TenantDetail named(Excerpt shown) {
-		return new TenantDetail(shown.text(), this.lane, this.inFlight, this.instances);
-	}
-
-	private TenantDetail plus(TenantDetail other) {
-		return new TenantDetail(this.name, this.lane, this.inFlight + other.inFlight,
-				Stream.concat(this.instances.stream(), other.instances.stream()).sorted().toList());
-	}
-
-	private record Key(String lane, String id) {
-
+			.filter((entry) -> TenantStatus.idOf(queue, entry.getKey()).equals(tenant.id()))
+			.map(Map.Entry::getValue)
+			.findAny()
+			.orElse(new TenantDirective(false, null));
 	}
 
 }

@@ -117,7 +117,7 @@ public record GroupContents(Queue queue, Group group, ContentView view, RecordLo
 	}
 
 	/** A verdict is one line. */
-	private static @Nullable String inVerdict(Excerpt shown) {
+	static @Nullable String inVerdict(Excerpt shown) {
 		String text = shown.text();
 		if (text == null || shown.equals(Excerpt.HIDDEN)) {
 			return null;

@@ -38,6 +38,15 @@ public record PayloadAccess(Predicate<SecurityContext> viewers, Predicate<Securi
 		return isShownTo(user) || (user != null && this.keySearchers.test(user));
 	}
 
+	/** Refuses to find a tenant by name, because that would reveal a hidden header. */
+	public void requireTenantNames(@Nullable SecurityContext user) {
+		if (!isShownTo(user)) {
+			throw new ProblemException("queue/payloads-hidden", "Payloads are hidden", 403,
+					"You may not see keys, headers and payloads, so you cannot find a tenant by 'name'.",
+					"See kafka-queue.dlq.show-payloads and its roles.");
+		}
+	}
+
 	/**
 	 * Refuses search conditions on content that the user may not see, because the matches
 	 * would reveal it. A header's name without a value is always allowed.

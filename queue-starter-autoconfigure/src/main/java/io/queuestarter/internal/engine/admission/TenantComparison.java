@@ -88,7 +88,7 @@ final class TenantComparison {
 	/** A tenant that has not had a slot lately counts as new. */
 	private TenantLoad loadOf(String tenant) {
 		TenantLoad load = this.loads.get(tenant);
-		return (load != null) ? load : new TenantLoad(tenant, 0, 0, 0, CallTime.NONE, true);
+		return (load != null) ? load : new TenantLoad(tenant, 0, 0, 0, CallTime.NONE, true, 0);
 	}
 
 	private boolean isLarge(TenantLoad load) {

@@ -33,6 +33,11 @@ public final class Digests {
 				? Base64.getEncoder().encodeToString(sha256().digest(value.getBytes(StandardCharsets.UTF_8))) : value;
 	}
 
+	/** Whether a name in memory looks like the digest of a long name. */
+	public static boolean mayBeDigest(String name) {
+		return name.matches("[A-Za-z0-9+/]{43}=");
+	}
+
 	/**
 	 * The number by which commits name a deferred key. It is stored, so it must not
 	 * change. The records without a key have a number of their own.

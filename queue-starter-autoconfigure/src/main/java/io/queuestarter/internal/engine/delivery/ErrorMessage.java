@@ -24,7 +24,7 @@ public record ErrorMessage(String text, boolean isCut, boolean isMasked) {
 	/** Stands for no message, which is not the same as an unknown one. */
 	private static final ErrorMessage EMPTY = new ErrorMessage("", false, false);
 
-	static ErrorMessage of(Throwable error) {
+	public static ErrorMessage of(Throwable error) {
 		String own = Objects.toString(Errors.messageOf(error), "");
 		String root = Objects.toString(Errors.messageOf(Errors.rootCauseOf(error)), "");
 		String text = own.contains(root) ? own : own.isEmpty() ? root : own + "; caused by: " + root;

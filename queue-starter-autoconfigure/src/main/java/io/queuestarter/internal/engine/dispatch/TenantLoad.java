@@ -10,7 +10,12 @@ package io.queuestarter.internal.engine.dispatch;
  * @param callTime time for which its tasks keep their slot
  * @param isNew whether the tenant became active so recently that its call time is not
  * reliable
+ * @param perSecond tasks that it has started per second, over the last seconds
  */
-public record TenantLoad(String name, int inFlight, int waiting, double slots, CallTime callTime, boolean isNew) {
+public record TenantLoad(String name, int inFlight, int waiting, double slots, CallTime callTime, boolean isNew,
+		double perSecond) {
+
+	/** Maximum number of remembered tenants that have no task in flight. */
+	public static final int MAX_IDLE_TENANTS = 256;
 
 }

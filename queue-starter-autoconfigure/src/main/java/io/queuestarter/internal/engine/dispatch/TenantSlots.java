@@ -34,9 +34,6 @@ final class TenantSlots {
 	 */
 	private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-	/** Maximum number of remembered tenants that have no task in flight. */
-	private static final int MAX_IDLE_TENANTS = 256;
-
 	private final Slots<?> slots;
 
 	private final LongSupplier nanoTime;
@@ -92,7 +89,7 @@ final class TenantSlots {
 		Iterator<Map.Entry<String, Long>> longest = this.idle.entrySet().iterator();
 		while (longest.hasNext()) {
 			Map.Entry<String, Long> next = longest.next();
-			if (this.idle.size() <= MAX_IDLE_TENANTS && nowNanos - next.getValue() < RECENT_NANOS) {
+			if (this.idle.size() <= TenantLoad.MAX_IDLE_TENANTS && nowNanos - next.getValue() < RECENT_NANOS) {
 				return;
 			}
 			SlotUsage usage = Objects.requireNonNull(this.tenants.remove(next.getKey())).usage;
@@ -146,7 +143,7 @@ final class TenantSlots {
 		this.tenants.forEach((name, tenant) -> {
 			SlotUsage usage = tenant.usage.at(now);
 			loads.add(new TenantLoad(name, usage.inFlight(), waiting.applyAsInt(name), usage.slots(), usage.callTime(),
-					now - tenant.firstNanos < NEW_NANOS));
+					now - tenant.firstNanos < NEW_NANOS, usage.perSecond()));
 		});
 		return loads;
 	}

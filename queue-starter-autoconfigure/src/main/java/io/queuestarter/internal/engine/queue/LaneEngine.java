@@ -55,6 +55,7 @@ import io.queuestarter.internal.engine.settle.ListenerDecisions;
 import io.queuestarter.internal.engine.settle.Outcomes;
 import io.queuestarter.internal.engine.settle.Settler;
 import io.queuestarter.internal.engine.settle.StuckHandlers;
+import io.queuestarter.internal.engine.settle.TenantFailures;
 import io.queuestarter.internal.engine.waiting.ParkedRecords;
 import io.queuestarter.internal.engine.waiting.Routes;
 import io.queuestarter.setting.QueueProperties;
@@ -585,6 +586,10 @@ public final class LaneEngine {
 	public AttemptOpener opener() {
 		return new AttemptOpener(this.settler, this.runtime.time(), () -> this.limits.timeout(),
 				this.settings.properties().maxTimeout(), this.startCheck, this.waitTimes::started);
+	}
+
+	public TenantFailures tenantFailures() {
+		return this.settler.tenantFailures();
 	}
 
 	public WaitTimes waitTimes() {

@@ -17,6 +17,7 @@ import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.ledger.PauseMark;
+import io.queuestarter.internal.engine.pace.TenantDirective;
 
 /**
  * Applies pauses and limits to the lanes and partitions of a queue. They come from the
@@ -116,6 +117,11 @@ public final class PausesAndLimits {
 		Stream<String> wider = isSource ? Stream.concat(Stream.of(""), this.engines.stream().map(LaneEngine::lane))
 				: Stream.empty();
 		return Stream.concat(wider, Stream.of(partition.toString())).map(marks::get).filter(Objects::nonNull).toList();
+	}
+
+	/** What operators have set for single tenants, by their full names. */
+	public Map<String, TenantDirective> tenants() {
+		return this.directives.tenants();
 	}
 
 	/** Pauses that the application has set through Spring Kafka's container. */

@@ -36,9 +36,10 @@ import io.queuestarter.internal.engine.outage.Scope;
  * @param failedRecords retries and dead-letters
  * @param listenerDecisions takes over if the error handler of an adopted
  * {@code @KafkaListener} decides about failures
+ * @param ofTenants keeps the last failure of each tenant
  */
 record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit concurrencyLimit, Refusals refusals,
-		FailedRecords failedRecords, ListenerDecisions listenerDecisions, TimeSource time) {
+		FailedRecords failedRecords, ListenerDecisions listenerDecisions, TenantFailures ofTenants, TimeSource time) {
 
 	/**
 	 * Handles an exception.
@@ -85,6 +86,11 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 	}
 
 	private void handle(Attempt attempt, AttemptFailure failure, RecordHistory history, long nowNanos) {
+		// A requested delay is no failure, and a batch may have failed for another
+		// tenant.
+		if (failure.kind() != Kind.DELAYED && (failure.isRefusal() || !history.isInFailedBatch())) {
+			this.ofTenants.add(attempt.delivery(), failure.error(), nowNanos);
+		}
 		// If the listener's error handler decides about failures, the queue must not
 		// dead-letter a failure that this handler has not seen, such as a timeout.
 		if (this.listenerDecisions.decidesFailures() && !failure.isRefusal() && !history.isMerged()

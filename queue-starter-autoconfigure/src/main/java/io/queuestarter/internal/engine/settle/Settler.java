@@ -65,6 +65,8 @@ public final class Settler implements AttemptResultListener {
 
 	private final FailureHandler failureHandler;
 
+	private final TenantFailures tenantFailures = new TenantFailures();
+
 	private final SlowRecordWatch slowRecords;
 
 	private final LogLimit outOfMemoryLogLimit;
@@ -98,11 +100,15 @@ public final class Settler implements AttemptResultListener {
 		this.refusals = new Refusals(dispatcher, concurrencyLimit, parkedRecords.scopeLimits());
 		this.health = new ServiceHealth(dispatcher, concurrencyLimit, this.refusals, rule.holding());
 		this.failureHandler = new FailureHandler(rule, this.health, concurrencyLimit, this.refusals, records,
-				this.listenerDecisions, time);
+				this.listenerDecisions, this.tenantFailures, time);
 		this.slowRecords = new SlowRecordWatch(dispatcher, time);
 		this.outOfMemoryLogLimit = new LogLimit(time::nanoTime);
 		this.failedStartLogLimit = new LogLimit(time::nanoTime);
 		this.lateFailureLogLimit = new LogLimit(time::nanoTime);
+	}
+
+	public TenantFailures tenantFailures() {
+		return this.tenantFailures;
 	}
 
 	@Override

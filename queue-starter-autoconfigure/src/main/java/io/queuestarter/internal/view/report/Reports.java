@@ -269,6 +269,24 @@ public final class Reports implements AutoCloseable {
 		return group;
 	}
 
+	/**
+	 * Reads the status of a queue on all instances, with all that they know of one
+	 * tenant. If some do not list it, this asks them, and waits up to ten seconds.
+	 */
+	public Group withTenant(Queue queue, String tenantId) {
+		Predicate<Group> isAnswered = (group) -> group.fresh()
+			.stream()
+			.map((report) -> report.status().tenants())
+			.allMatch((tenants) -> !tenants.isReported() || tenants.covers(tenantId));
+		reporter(queue).want(tenantId);
+		Group group = of(queue);
+		if (isAnswered.test(group)) {
+			return group;
+		}
+		reportNow(queue);
+		return await(queue, isAnswered);
+	}
+
 	/** Reads the last hour of a queue, summed over all instances. */
 	public LastHour history(Queue queue) {
 		String problem = read(List.of(queue), Kind.SAMPLE).get(queue);

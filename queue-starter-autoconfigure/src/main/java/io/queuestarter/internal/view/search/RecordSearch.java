@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -87,6 +88,15 @@ public final class RecordSearch {
 	/** Short ids of the topics, by name. */
 	private final Map<String, String> topicIds = new HashMap<>();
 
+	/** Names of all copies that this step has found; the cursor has room for few. */
+	private final Set<String> copies = new HashSet<>();
+
+	/** The offsets of each source partition that the search covers. */
+	private final Map<TopicPartition, LogSpan> sources = new HashMap<>();
+
+	/** Matches in each source partition. They count once its window is finished. */
+	private final Map<TopicPartition, Long> originals = new HashMap<>();
+
 	private long matched;
 
 	private RecordSearch(Queue queue, Query query, SearchCursor cursor, RecordStatusResolver statuses,
@@ -126,8 +136,7 @@ public final class RecordSearch {
 	 * whole, unless the query is only for waiting records or names one position.
 	 */
 	private Step run(LetterScanner scanner, Supplier<Map<TopicPartition, LetterLog>> letters, Duration timeout) {
-		Map<TopicPartition, LogSpan> sources = new HashMap<>();
-		Map<TopicPartition, LogSpan> copies = new HashMap<>();
+		Map<TopicPartition, LogSpan> ofCopies = new HashMap<>();
 		List<TopicPartition> partitions = partitions();
 		// The uncommitted ends are read first. If a readable end is lower afterwards, a
 		// transaction is open.
@@ -143,19 +152,19 @@ public final class RecordSearch {
 			long end = (isSource && this.query.isRetrying())
 					? Math.max(open, Math.min(log.end(), this.statuses.polledTo(partition))) : log.end();
 			LogSpan span = (isSource && !this.query.isForWaiting()) ? log : new LogSpan(open, end);
-			(isSource ? sources : copies).put(partition, isSource ? this.query.narrow(partition, span) : span);
+			(isSource ? this.sources : ofCopies).put(partition, isSource ? this.query.narrow(partition, span) : span);
 		});
 		if (this.query.isRetrying() && !this.statuses.areComplete()) {
 			this.gaps.add(
 					"Records that wait in memory may be missing: a partition has no report, or more of them than a report lists.");
 		}
 		Map<TopicPartition, LetterLog> letterLogs = deadLetters(letters);
-		letterLogs.forEach((partition, log) -> copies.put(partition, log.span()));
-		long left = scanCopies(scanner, copies, letterLogs);
+		letterLogs.forEach((partition, log) -> ofCopies.put(partition, log.span()));
+		long left = scanCopies(scanner, ofCopies, letterLogs);
 		if (left == 0) {
-			scanSources(scanner, unsearched(sources));
+			scanSources(scanner, unsearched());
 		}
-		left += unsearched(sources).values().stream().mapToLong(LogSpan::size).sum();
+		left += unsearched().values().stream().mapToLong(LogSpan::size).sum();
 		if (!this.query.isRetrying() && readable.entrySet()
 			.stream()
 			.anyMatch((log) -> log.getValue().end() < written.getOrDefault(log.getKey(), 0L))) {
@@ -226,8 +235,8 @@ public final class RecordSearch {
 	}
 
 	/** The offsets of the source partitions that are not searched yet. */
-	private Map<TopicPartition, LogSpan> unsearched(Map<TopicPartition, LogSpan> sources) {
-		Map<TopicPartition, LogSpan> spans = new HashMap<>(sources);
+	private Map<TopicPartition, LogSpan> unsearched() {
+		Map<TopicPartition, LogSpan> spans = new HashMap<>(this.sources);
 		spans.replaceAll((partition, span) -> new LogSpan(span.start(), Math.max(span.start(),
 				Math.min(span.end(), this.cursor.positions.getOrDefault(partition, span.end())))));
 		return spans;
@@ -257,6 +266,10 @@ public final class RecordSearch {
 			long lowest = (next == end) ? start : end;
 			this.cursor.positions.put(partition, lowest);
 			this.cursor.scanned += end - lowest;
+			long found = (next == end) ? this.originals.getOrDefault(partition, 0L) : 0;
+			long countedAsCopies = Math.min(found, this.cursor.forgottenCopies);
+			this.cursor.forgottenCopies -= countedAsCopies;
+			this.matched += found - countedAsCopies;
 			mostRead = Math.max(mostRead, next - start);
 		}
 		long size = (this.cursor.scanned > scannedBefore) ? (half.isOver() ? 1L : 2L) * this.cursor.window
@@ -360,14 +373,20 @@ public final class RecordSearch {
 	 */
 	private void add(Hit hit, boolean isCopy) {
 		String name = hit.name();
-		int position = name.hashCode();
-		if (!isCopy && this.cursor.copies.contains(position)) {
-			return;
+		boolean isRemembered = this.cursor.copies.contains(name.hashCode());
+		if (isCopy && this.copies.add(name) && !isRemembered) {
+			countCopy(hit);
 		}
-		if (isCopy && !this.query.isForWaiting() && this.cursor.copies.size() < SearchCursor.MAX_COPIES) {
-			this.cursor.copies.add(position);
+		if (!isCopy) {
+			boolean hasCopy = this.copies.contains(name);
+			// No original is expected for a waiting copy, because it is usually settled.
+			if (!isRemembered && !(hasCopy && this.query.isForWaiting())) {
+				this.originals.merge(hit.origin().topicPartition(), 1L, Long::sum);
+			}
+			if (isRemembered || hasCopy) {
+				return;
+			}
 		}
-		this.matched += this.hits.containsKey(name) ? 0 : 1;
 		// A resolved letter never replaces another hit, because a merged record that is
 		// not finished has a later copy.
 		this.hits.merge(name, hit, (first, later) -> (later.status().state() == State.RESOLVED) ? first : later);
@@ -376,12 +395,28 @@ public final class RecordSearch {
 		}
 	}
 
+	/** Counts a copy, and notes that its original must not count again. */
+	private void countCopy(Hit hit) {
+		this.matched++;
+		if (this.query.isForWaiting()) {
+			return;
+		}
+		LogSpan source = this.sources.get(hit.origin().topicPartition());
+		if (this.cursor.copies.size() < SearchCursor.MAX_COPIES) {
+			this.cursor.copies.add(hit.name().hashCode());
+		}
+		else if (source != null && source.contains(hit.origin().offset()) && !hit.isFromOtherTopic()) {
+			this.cursor.forgottenCopies++;
+		}
+	}
+
 	/**
 	 * Result of a step.
 	 *
 	 * @param hits at most 50 records of this step: the latest, or those that are due
 	 * first
-	 * @param matched number of all records that this step has found
+	 * @param matched number of records that this step has added to the count of the
+	 * search
 	 * @param scanned offsets searched since the start
 	 * @param toScan offsets to search in total
 	 * @param cursor continues the search; {@code null} if nothing is left

@@ -51,6 +51,12 @@ final class SearchCursor {
 	 */
 	final Set<Integer> dangerous = new HashSet<>();
 
+	/**
+	 * Number of copies that were counted as matches, but had no room in {@link #copies}.
+	 * So many originals are not counted again.
+	 */
+	long forgottenCopies;
+
 	/** Number of offsets searched so far. */
 	long scanned;
 
@@ -88,8 +94,11 @@ final class SearchCursor {
 					: 0; left > 0; left--) {
 				cursor.dangerous.add(in.readInt());
 			}
-			// Reading to the end also makes the stream verify its checksum.
-			Assert.isTrue(cursor.positions.size() == MAX_PARTITIONS || in.read() < 0, "Too long");
+			if (cursor.positions.size() < MAX_PARTITIONS && in.read() >= 0) {
+				cursor.forgottenCopies = Math.max(0, in.readLong());
+				// Reading to the end also makes the stream verify its checksum.
+				Assert.isTrue(in.read() < 0, "Too long");
+			}
 			return cursor;
 		}
 		catch (IOException | IllegalArgumentException ex) {
@@ -126,6 +135,11 @@ final class SearchCursor {
 			out.write(this.dangerous.size());
 			for (int position : this.dangerous) {
 				out.writeInt(position);
+			}
+			// Without this part, release 7 can continue the search.
+			if (this.forgottenCopies > 0) {
+				out.write(1);
+				out.writeLong(this.forgottenCopies);
 			}
 		});
 	}

@@ -14,6 +14,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.TimeSource;
+import io.queuestarter.internal.engine.consumer.freshfirst.Backlog;
 import io.queuestarter.internal.engine.consumer.intake.RangeReader;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
@@ -150,6 +151,11 @@ public final class OpenRecords {
 			}
 		});
 		return failing.values();
+	}
+
+	/** The backlogs that have left the window. */
+	public List<? extends BacklogStrategy.Backlog> backlogs() {
+		return this.ranges.backlogs().all();
 	}
 
 	/** The backlog of a key if that has left the window, or null. */

@@ -120,9 +120,8 @@ public final class ReportChannel {
 	}
 
 	/**
-	 * Writes the reports that are due. Queues that share a rate limit with other
-	 * instances first read the statuses of these, to decide what they lend and borrow.
-	 * Waits for the broker.
+	 * Writes the reports that are due. Queues whose status depends on those of other
+	 * instances read these first. Waits for the broker.
 	 */
 	public void write(Supplier<List<JobView>> jobs) {
 		this.notices.closeIfUnused();
@@ -150,7 +149,7 @@ public final class ReportChannel {
 		List<Reporter> due = all.stream()
 			.filter((reporter) -> isReadyToWrite(usableTopicOf(reporter)) && reporter.isDue(now, current))
 			.toList();
-		read(due.stream().filter((reporter) -> reporter.queue().lanes().rates().isDivided()).toList(), Kind.STATUS);
+		read(due.stream().filter(Reporter::needsOtherStatuses).toList(), Kind.STATUS);
 		List<Runnable> sends = new ArrayList<>();
 		for (Reporter reporter : due) {
 			reporter.exchangeRates();

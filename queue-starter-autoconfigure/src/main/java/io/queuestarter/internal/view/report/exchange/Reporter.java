@@ -49,7 +49,8 @@ import io.queuestarter.internal.view.report.status.Sample;
 import io.queuestarter.internal.view.report.status.Sampler;
 import io.queuestarter.internal.view.report.status.Status;
 import io.queuestarter.internal.view.report.status.StuckCalls;
-import io.queuestarter.internal.view.report.status.TenantStatus;
+import io.queuestarter.internal.view.report.status.TenantStatuses;
+import io.queuestarter.internal.view.report.status.Tenants;
 import io.queuestarter.internal.view.report.transport.ReceivedReports;
 import io.queuestarter.internal.view.report.transport.ReportKey;
 import io.queuestarter.internal.view.report.transport.ReportKey.Kind;
@@ -90,6 +91,11 @@ public final class Reporter {
 	private final AtomicReference<@Nullable Sample> unwrittenSample = new AtomicReference<>();
 
 	private final AtomicBoolean isUrgent = new AtomicBoolean();
+
+	private final WantedTenants wantedTenants = new WantedTenants();
+
+	/** Volatile; whether the latest status has left out tenants. */
+	private volatile boolean hasUnlistedTenants;
 
 	/** Ids of ended jobs whose last report is written, or is on its way. */
 	private final Set<String> reportedEndedJobs = ConcurrentHashMap.newKeySet();
@@ -177,6 +183,19 @@ public final class Reporter {
 			this.receivedReports.add(this.instance.run(), marked);
 			this.unwrittenSample.set(marked);
 		}
+	}
+
+	/** Asks all instances to list a tenant in their next reports. */
+	public void want(String tenantId) {
+		this.wantedTenants.add(tenantId, this.queue.time().nanoTime());
+	}
+
+	/**
+	 * Whether the next status depends on those of the other instances: they share a rate
+	 * limit, or may want a tenant that this instance does not list.
+	 */
+	boolean needsOtherStatuses() {
+		return this.hasUnlistedTenants || this.queue.lanes().rates().isDivided();
 	}
 
 	/** Makes the next report due at once. */
@@ -293,6 +312,10 @@ public final class Reporter {
 		PartitionStatuses partitions = new PartitionStatuses(own, messages);
 		List<PartitionView> views = own.partitions();
 		List<PartitionStatus> described = partitions.describe(views);
+		List<String> wanted = this.wantedTenants.own(own.time().nanoTime());
+		Tenants tenants = TenantStatuses.of(own, messages, wanted,
+				WantedTenants.ofGroup(wanted, this.receivedReports.reports()));
+		this.hasUnlistedTenants = tenants.unlisted() > 0;
 		return new Status(this.instance.name(), own.state(), load(views), own.figures().limitReason(),
 				partitions.waiting(), this.instance.doctor().findings(own), errors(),
 				own.figures().circuitStates().stream().filter(CircuitState::paused).map(CircuitState::name).toList(),
@@ -304,9 +327,9 @@ public final class Reporter {
 					.toList(),
 				new Status.Followed(QueueControl.of(own).commands().followed().stream().map(Command::id).toList(),
 						QueueControl.of(own).commands().results(), own.deadLetterPaused(true)),
-				this.rates, this.instance.deadLetters().depth(own), this.instance.deadLetters().age(),
-				TenantStatus.largest(own), this.outcomes.recent(), true, StuckCalls.of(own),
-				this.instance.application(), Keys.of(keys), messages.byPosition());
+				this.rates, this.instance.deadLetters().depth(own), this.instance.deadLetters().age(), tenants,
+				this.outcomes.recent(), true, StuckCalls.of(own), this.instance.application(), Keys.of(keys),
+				messages.byPosition());
 	}
 
 	private Status.Load load(List<PartitionView> views) {

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
 import io.queuestarter.internal.engine.delivery.ErrorMessage;
 import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.settle.TenantFailures;
 
 /**
  * Chooses the exception messages for a report. They are the only part of it that may
@@ -19,6 +20,9 @@ public final class ReportedMessages {
 
 	private static final int MAX_MESSAGES = 60;
 
+	/** Tenants have further room, and those that an operator looks for need none. */
+	private static final int MAX_OF_TENANTS = 20;
+
 	private final Queue queue;
 
 	private final boolean staysHere;
@@ -26,6 +30,8 @@ public final class ReportedMessages {
 	private final @Nullable MessagePolicy policy;
 
 	private final Map<String, ErrorMessage> byPosition = new LinkedHashMap<>();
+
+	private int ofTenants;
 
 	/**
 	 * Creates an empty choice.
@@ -40,13 +46,23 @@ public final class ReportedMessages {
 
 	public void add(TopicPartition partition, OpenRecord record) {
 		ErrorMessage message = record.message();
-		if (message == null || this.byPosition.size() >= MAX_MESSAGES) {
-			return;
+		if (message != null && this.byPosition.size() < MAX_MESSAGES) {
+			put(partition + "@" + record.offset(), record.lane(), message);
 		}
+	}
+
+	/** Call it after the records were added, which would otherwise have less room. */
+	void addOfTenant(TenantFailures.Last failure, String lane, boolean isWanted) {
+		if (isWanted || this.ofTenants++ < MAX_OF_TENANTS) {
+			put(failure.position(), lane, failure.message());
+		}
+	}
+
+	private void put(String position, String lane, ErrorMessage message) {
 		ErrorMessage reported = this.staysHere ? message
-				: (this.policy != null) ? this.policy.toReport(this.queue, record.lane(), message) : null;
+				: (this.policy != null) ? this.policy.toReport(this.queue, lane, message) : null;
 		if (reported != null) {
-			this.byPosition.put(partition + "@" + record.offset(), reported);
+			this.byPosition.put(position, reported);
 		}
 	}
 

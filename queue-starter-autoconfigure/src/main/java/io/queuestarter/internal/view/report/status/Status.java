@@ -34,7 +34,7 @@ import io.queuestarter.internal.view.observe.RecentOutcomes;
  * @param deadLetters unresolved dead letters of the group, or {@code null} without a
  * count
  * @param deadLettersAge age of that count
- * @param tenants the tenants that use most of its slots
+ * @param tenants its worst tenants
  * @param recent how its latest records have ended
  * @param awaitsCalls always true since format version 14; release 7 hands over running
  * calls only if all other instances report that
@@ -47,9 +47,9 @@ import io.queuestarter.internal.view.observe.RecentOutcomes;
 public record Status(String instance, QueueState state, Load load, LimitReason limitReason,
 		Map<WaitReason, Integer> waiting, List<Finding> findings, List<String> errors, List<String> outages,
 		Map<String, Integer> sources, List<PartitionStatus> partitions, List<Lane> lanes, Followed commands,
-		Map<String, RateShare.Use> rates, @Nullable Long deadLetters, Duration deadLettersAge,
-		List<TenantStatus> tenants, RecentOutcomes recent, boolean awaitsCalls, StuckCalls stuckCalls,
-		Application application, Keys keys, Map<String, ErrorMessage> messages) {
+		Map<String, RateShare.Use> rates, @Nullable Long deadLetters, Duration deadLettersAge, Tenants tenants,
+		RecentOutcomes recent, boolean awaitsCalls, StuckCalls stuckCalls, Application application, Keys keys,
+		Map<String, ErrorMessage> messages) {
 
 	/** The start of the error that says that commits fail. */
 	public static final String COMMITS_FAIL = "The last commit has failed";

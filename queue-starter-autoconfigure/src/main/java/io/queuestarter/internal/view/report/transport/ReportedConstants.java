@@ -8,6 +8,7 @@ import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
 import io.queuestarter.internal.engine.journal.RecordEvent;
+import io.queuestarter.internal.view.report.status.TenantState;
 
 /**
  * Reads the enum constants in reports. Stored reports and journal pages may name a
@@ -22,7 +23,7 @@ final class ReportedConstants {
 	 * because commands depend on them.
 	 */
 	private static final List<Enum<?>> FALLBACKS = List.of(Finding.Kind.STATE_UNREADABLE, WaitReason.UNKNOWN,
-			LimitReason.MAX_IN_FLIGHT, RecordEvent.Kind.UNKNOWN);
+			LimitReason.MAX_IN_FLIGHT, RecordEvent.Kind.UNKNOWN, TenantState.UNKNOWN);
 
 	/**
 	 * Suffix of the property with a constant's real name, if the plain property holds a

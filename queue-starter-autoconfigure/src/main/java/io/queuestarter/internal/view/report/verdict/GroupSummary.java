@@ -26,7 +26,13 @@ import io.queuestarter.internal.view.report.status.Status;
 public record GroupSummary(Verdict verdict, int instances, boolean complete, String age, Status.Load load,
 		@Nullable Long deadLetters, @Nullable String problem) {
 
+	/** A summary whose verdict names no tenant. */
 	public static GroupSummary of(Group group, Queue queue) {
+		return of(queue, new TenantVerdict(GroupTenants.of(group, queue), (tenant) -> null));
+	}
+
+	public static GroupSummary of(Queue queue, TenantVerdict tenants) {
+		Group group = tenants.tenants().group();
 		// A pattern matches only topics that exist, and dead letters need not come.
 		List<String> namedTopics = (queue.topics().hasPattern() || queue.settings().readsLetters()) ? List.of()
 				: queue.topics().subscription();
@@ -40,7 +46,7 @@ public record GroupSummary(Verdict verdict, int instances, boolean complete, Str
 			.map((report) -> report.status().deadLetters())
 			.orElse(null);
 		return new GroupSummary(
-				Verdict.of(group, load, QueueControl.of(queue).commands().pauses(), deadLetters, namedTopics),
+				Verdict.of(group, load, QueueControl.of(queue).commands().pauses(), tenants, deadLetters, namedTopics),
 				fresh.size(), group.isComplete(),
 				Collections.max(fresh, Comparator.comparing(Report::age)).age().toString(), load, deadLetters,
 				group.problem());

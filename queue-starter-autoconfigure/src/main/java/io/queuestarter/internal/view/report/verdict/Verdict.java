@@ -64,22 +64,23 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 	 * failures already names it.
 	 * @param namedTopics the source topics whose names may be misspelt
 	 */
-	static Verdict of(Group group, Status.Load load, List<Command> pauses, @Nullable Long deadLetters,
-			Collection<String> namedTopics) {
+	static Verdict of(Group group, Status.Load load, List<Command> pauses, TenantVerdict tenants,
+			@Nullable Long deadLetters, Collection<String> namedTopics) {
 		List<Status> all = group.fresh().stream().map(Report::status).toList();
 		OutcomeVerdicts outcomes = new OutcomeVerdicts(
 				all.stream().map(Status::recent).reduce(RecentOutcomes.NONE, RecentOutcomes::plus), deadLetters);
 		StallVerdicts stalls = new StallVerdicts(group);
+		List<Verdict> ofTenants = tenants.verdict().toList();
 		Optional<Verdict> state = Stream
 			.of(errors(group), findings(all, SERIOUS::contains, Level.BAD), failingKeys(all), outage(all, load),
 					stalls.causes(), findings(all, Finding.Kind.PARTIAL_OUTAGE::equals, Level.BAD),
 					stalls.stuckPartition(), stalls.failingKey(), unreported(group, all), paused(pauses),
 					findings(all, (kind) -> kind != Finding.Kind.TOPIC_DRAINED && kind != Finding.Kind.RECORDS_FAILING,
 							Level.WAITING),
-					backlog(all, load))
+					backlog(all, load), ofTenants.stream())
 			.flatMap(Function.identity())
 			.min(Comparator.comparing(Verdict::level))
-			.map((worst) -> worst.withPause(pauses));
+			.map((worst) -> worst.with(Stream.concat(paused(pauses), ofTenants.stream())));
 		Verdict verdict = outcomes.bad(group)
 			.map((failures) -> state.map(failures::followedBy).orElse(failures))
 			.or(() -> state)
@@ -97,14 +98,15 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 	}
 
 	/**
-	 * Appends an operator's pause, because it outlasts the trouble. For example, a paused
-	 * queue tries no record, and so cannot notice that a service is back.
+	 * Appends the pauses of operators and tenants, because they may outlast the trouble.
+	 * For example, a paused queue tries no record, and so cannot notice that a service is
+	 * back.
 	 */
-	private Verdict withPause(List<Command> pauses) {
-		return paused(pauses).filter((pause) -> !pause.equals(this))
-			.map((pause) -> new Verdict(this.level, this.text + " " + pause.text, this.partition, this.exception))
-			.findAny()
-			.orElse(this);
+	private Verdict with(Stream<Verdict> pauses) {
+		String appended = pauses.filter((pause) -> !pause.equals(this))
+			.map((pause) -> " " + pause.text)
+			.collect(Collectors.joining());
+		return new Verdict(this.level, this.text + appended, this.partition, this.exception);
 	}
 
 	static String count(long number, String noun) {

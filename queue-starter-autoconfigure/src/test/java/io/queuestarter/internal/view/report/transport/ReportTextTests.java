@@ -32,7 +32,9 @@ import io.queuestarter.internal.view.report.status.RecordDetail;
 import io.queuestarter.internal.view.report.status.Sample;
 import io.queuestarter.internal.view.report.status.Status;
 import io.queuestarter.internal.view.report.status.StuckCalls;
+import io.queuestarter.internal.view.report.status.TenantState;
 import io.queuestarter.internal.view.report.status.TenantStatus;
+import io.queuestarter.internal.view.report.status.Tenants;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Fuzz;
 import io.queuestarter.upgrade.Release;
@@ -85,7 +87,10 @@ class ReportTextTests {
 						List.of(new PartitionStatus.Gap(0, 5)), 2, true)),
 				List.of(), new Status.Followed(List.of(), Map.of(text, 0), 0),
 				Map.of("", new RateShare.Use(0, Map.of("x", 0.25))), 0L, Duration.ZERO,
-				List.of(new TenantStatus("0a1b2c3d", "test", 235)),
+				new Tenants(true,
+						List.of(new TenantStatus("0a1b2c3d", "test", TenantState.DOWN, 900, true, 235, 0.0, 0.5,
+								Instant.EPOCH, "a.b-0@7", text, "a.b-0@8", Duration.ZERO, "a.b-0")),
+						3, 4, true, 5, List.of("ab"), List.of("cd")),
 				new RecentOutcomes(new OutcomeCounts(2, Map.of("a.B", 0.5), Map.of(), Map.of()), OutcomeCounts.NONE, 1,
 						1, 0, null, true, "a.C", new Standstill(3, 2, 1, "a.D")),
 				true,

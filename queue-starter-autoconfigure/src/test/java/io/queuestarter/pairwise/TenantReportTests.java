@@ -1,0 +1,250 @@
+package io.queuestarter.pairwise;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import io.queuestarter.QueuePayloadMask;
+import io.queuestarter.internal.actuate.answer.TenantDetail;
+import io.queuestarter.internal.actuate.answer.TenantList;
+import io.queuestarter.internal.actuate.content.ContentView;
+import io.queuestarter.internal.actuate.content.GroupContents;
+import io.queuestarter.internal.actuate.content.TenantNames;
+import io.queuestarter.internal.control.browse.scan.RecordLookup;
+import io.queuestarter.internal.control.browse.search.ContentReader;
+import io.queuestarter.internal.control.browse.search.LetterFilters;
+import io.queuestarter.internal.view.report.status.TenantState;
+import io.queuestarter.internal.view.report.status.TenantStatus;
+import io.queuestarter.internal.view.report.verdict.Group;
+import io.queuestarter.internal.view.report.verdict.GroupSummary;
+import io.queuestarter.internal.view.report.verdict.GroupTenants;
+import io.queuestarter.internal.view.report.verdict.TenantVerdict;
+import io.queuestarter.internal.view.report.verdict.Verdict;
+import io.queuestarter.internal.view.search.Hit;
+import io.queuestarter.internal.view.search.Query;
+import io.queuestarter.internal.view.search.RecordSearch;
+import io.queuestarter.internal.view.search.RecordStatus;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+/** What an instance shows of the tenants of the whole group. */
+@ExtendWith(Quiet.class)
+class TenantReportTests {
+
+	private final TenantNames names = new TenantNames();
+
+	private World world;
+
+	@Test
+	void tenantThatIsDownComesFirstWithItsWholeBacklogOldestRecordAndException() {
+		start(tenants().with("reports.exception-messages", true));
+		this.world.down.add("acme");
+		Instant sent = this.world.now();
+		this.world.send(3_000, (trip, number) -> {
+			trip.tenant = "acme";
+			trip.partition = number % 2;
+		});
+		runBesideHealthyTenant(20);
+
+		for (Instance instance : this.world.instances) {
+			TenantList list = worst(instance, true);
+			TenantDetail acme = list.tenants().getFirst();
+			assertThat(list.tenants()).extracting(TenantDetail::name).containsExactly("acme", "healthy");
+			assertThat(acme.state()).isEqualTo(TenantState.DOWN);
+			assertThat(acme.backlog()).isEqualTo(3_000);
+			assertThat(acme.oldest()).isBetween(sent.minusSeconds(1), sent.plusSeconds(1));
+			assertThat(acme.error()).startsWith("java.io.IOException");
+			assertThat(acme.failed()).isAfter(this.world.now().minusSeconds(6));
+			assertThat(acme.message()).isNotEmpty();
+			assertThat(acme.instances()).hasSize(2);
+			assertThat(list.tenants().getLast().perSecond()).isBetween(15.0, 25.0);
+			assertThat(verdict(instance, true).text()).contains("Tenant 'acme' is paused by an outage.");
+		}
+		assertThat(verdict(other(), false).text()).contains("1 tenant is paused by an outage.").doesNotContain("acme");
+		assertThat(worst(other(), false).tenants().getFirst())
+			.extracting(TenantDetail::name, TenantDetail::exactName, TenantDetail::message, TenantDetail::backlog)
+			.containsExactly("***", false, "***", 3_000L);
+	}
+
+	@Test
+	void tenantsWhoseRecordsAreDeadLettersAlreadyKeepTheirExceptionAndTheirLongNames() {
+		start(tenants());
+		String prefix = "customer-".repeat(8);
+		this.world.send(10, (trip, number) -> {
+			trip.tenant = prefix + number;
+			trip.partition = 0;
+			trip.isUnreadable = true;
+		});
+		this.world.run(6_000);
+
+		assertThat(worst(other(), true).tenants()).hasSize(10).allSatisfy((tenant) -> {
+			assertThat(tenant.name()).matches(prefix + "\\d");
+			assertThat(tenant).extracting(TenantDetail::state, TenantDetail::backlog, TenantDetail::atLeast)
+				.containsExactly(TenantState.FAILING, 0L, false);
+			assertThat(tenant.error()).isNotNull();
+		});
+		assertThat(statuses()).noneMatch((report) -> report.contains("customer-"));
+		assertThat(TenantList
+			.worst(contents(other(), other().reports.of(other().queue), true,
+					(queue, part, text) -> part.equals("header:tenant") ? "masked" : text), this.names)
+			.tenants()).extracting(TenantDetail::name, TenantDetail::exactName).containsOnly(tuple("masked", false));
+	}
+
+	@Test
+	void reportsListFewOfManyTenantsAndAnyOtherIsFoundByName() {
+		start(tenants());
+		this.world.operator.pause("");
+		this.world.send(400, (trip, number) -> {
+			trip.tenant = "customer-" + Math.min(number, 397);
+			trip.partition = 0;
+		});
+		this.world.send(10, (trip, number) -> {
+			trip.tenant = "largest";
+			trip.partition = 0;
+		});
+		this.world.run(10_000);
+
+		assertThat(statuses()).allMatch((report) -> report.length() < 12_000);
+		TenantList list = worst(other(), true);
+		assertThat(list.truncated()).isTrue();
+		assertThat(list.tenants()).hasSize(20);
+		String unlisted = IntStream.range(0, 397)
+			.mapToObj((number) -> "customer-" + number)
+			.filter((name) -> list.tenants().stream().noneMatch((tenant) -> name.equals(tenant.name())))
+			.findFirst()
+			.orElseThrow();
+		assertThat(TenantList.named(unlisted, contents(other(), other().reports.of(other().queue), true)).tenants())
+			.as("before the owner is asked")
+			.extracting(TenantDetail::state, TenantDetail::atLeast)
+			.containsExactly(tuple(TenantState.UNKNOWN, true));
+		assertThat(find(unlisted)).extracting(TenantDetail::state, TenantDetail::backlog, TenantDetail::atLeast)
+			.containsExactly(TenantState.WAITING, 1L, false);
+		assertThat(find("nobody")).extracting(TenantDetail::state, TenantDetail::backlog, TenantDetail::atLeast)
+			.containsExactly(TenantState.IDLE, 0L, false);
+	}
+
+	@Test
+	void backlogIsALowerBoundWhileRecordsAreUnread() {
+		start(tenants().with("buffer.max-records", 20));
+		this.world.operator.pause("");
+		this.world.send(3_000, (trip, number) -> trip.partition = 0);
+		this.world.run(10_000);
+
+		TenantList list = worst(other(), true);
+		assertThat(list.unread()).isPositive();
+		assertThat(list.unread() + find("a").backlog()).isEqualTo(3_000);
+		assertThat(find("a").atLeast()).isTrue();
+	}
+
+	@ParameterizedTest
+	@ValueSource(ints = { 0, 26_000 })
+	void searchCountsAMovedRecordOnce(int laterRecords) {
+		start(tenants().with("dispatch.tenant-max-in-flight", 5));
+		for (int count : List.of(20, 1_480)) {
+			this.world.send(count, (trip, number) -> {
+				trip.tenant = "acme";
+				trip.partition = 0;
+				trip.millis = 20_000;
+			});
+			runBesideHealthyTenant(6);
+		}
+		assertThat(other().summary().load().moved()).isGreaterThan(1_000);
+		// These push the originals into a later step than their copies.
+		this.world.operator.pause("");
+		this.world.send(laterRecords, (trip, number) -> trip.partition = 0);
+
+		Query query = new Query(LetterFilters.parse(Map.of("header", "tenant=acme")), null, false, false);
+		Instance searcher = other();
+		List<RecordSearch.Step> steps = new ArrayList<>();
+		do {
+			steps.add(RecordSearch.step(searcher.queue, query, steps.isEmpty() ? null : steps.getLast().cursor(),
+					searcher.reports, searcher.browser, new ContentReader(searcher.queue),
+					(record) -> new Hit.Excerpts(null, null, null)));
+		}
+		while (steps.getLast().cursor() != null);
+
+		assertThat(steps.stream().mapToLong(RecordSearch.Step::matched).sum()).isEqualTo(1_500);
+		assertThat(steps.getFirst().hits()).hasSize(50)
+			.extracting((hit) -> hit.status().state())
+			.doesNotContain(RecordStatus.State.SETTLED, RecordStatus.State.PROCESSED);
+	}
+
+	private static Setup tenants() {
+		return new Setup().withReports().with("dispatch.tenant-header", "tenant").on(2, 2);
+	}
+
+	private void start(Setup setup) {
+		this.world = setup.start();
+		this.world.isWatched = false;
+		this.world.run(5_000);
+	}
+
+	/** It has 20 records a second. */
+	private void runBesideHealthyTenant(int seconds) {
+		for (int step = 0; step < seconds * 10; step++) {
+			this.world.send(2, (trip, number) -> {
+				trip.tenant = "healthy";
+				trip.key = "healthy-" + number;
+				trip.partition = number;
+			});
+			this.world.run(100);
+		}
+	}
+
+	/** The instance that does not own the first partition. */
+	private Instance other() {
+		return this.world.instances.stream()
+			.filter((instance) -> instance.queue.partitions()
+				.stream()
+				.noneMatch((view) -> view.partition().toString().equals("trips-0")))
+			.findAny()
+			.orElseThrow();
+	}
+
+	private TenantList worst(Instance instance, boolean isShown) {
+		return TenantList.worst(contents(instance, instance.reports.of(instance.queue), isShown), this.names);
+	}
+
+	private TenantDetail find(String name) {
+		Instance asked = other();
+		Group group = this.world.operator.request(asked,
+				() -> asked.reports.withTenant(asked.queue, TenantStatus.idOf(asked.queue, name)));
+		List<TenantDetail> found = TenantList.named(name, contents(asked, group, true)).tenants();
+		assertThat(found).hasSize(1);
+		return found.getFirst();
+	}
+
+	private Verdict verdict(Instance instance, boolean isShown) {
+		GroupContents contents = contents(instance, instance.reports.of(instance.queue), isShown);
+		return GroupSummary
+			.of(instance.queue,
+					new TenantVerdict(GroupTenants.of(contents.group(), instance.queue),
+							(tenant) -> this.names.inVerdict(tenant, contents)))
+			.verdict();
+	}
+
+	private static GroupContents contents(Instance instance, Group group, boolean isShown, QueuePayloadMask... masks) {
+		RecordLookup lookup = instance.browser.records();
+		return new GroupContents(instance.queue, group,
+				new ContentView(instance.queue.id(), isShown, List.of(masks), 200, new ContentReader(instance.queue)),
+				lookup, lookup.deadline());
+	}
+
+	private List<String> statuses() {
+		return this.world.kafka.records(World.REPORTS)
+			.stream()
+			.filter((report) -> new String(report.key(), StandardCharsets.UTF_8).contains("STATUS"))
+			.map((report) -> new String(report.value(), StandardCharsets.UTF_8))
+			.toList();
+	}
+
+}
