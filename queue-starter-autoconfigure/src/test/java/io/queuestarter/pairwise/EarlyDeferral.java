@@ -2,11 +2,13 @@ package io.queuestarter.pairwise;
 
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
 import io.queuestarter.internal.engine.deferred.DeferredKeys;
+import io.queuestarter.internal.engine.deferred.DeferredParties;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
@@ -14,8 +16,8 @@ import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * Defers keys long before a window is full, which the few records of a life could never
- * fill.
+ * Defers keys, tenants and lanes long before a window is full, which the few records of a
+ * life could never fill.
  */
 final class EarlyDeferral {
 
@@ -38,6 +40,14 @@ final class EarlyDeferral {
 			}
 		}));
 		int deferred = 0;
+		Set<PartitionRange> ranges = new LinkedHashSet<>();
+		queue.records().forEach((open) -> open.forEach((delivery) -> ranges.add(delivery.range())));
+		for (PartitionRange range : ranges) {
+			if (range.backlogs() instanceof DeferredParties parties && !range.ranges().isRevoked()
+					&& !range.suspects().exist() && parties.deferWhile(() -> true)) {
+				deferred++;
+			}
+		}
 		for (List<Delivery> records : byKey.values()) {
 			PartitionRange range = records.get(0).range();
 			if (records.size() >= MIN_RECORDS && !range.ranges().isRevoked() && !range.suspects().exist()

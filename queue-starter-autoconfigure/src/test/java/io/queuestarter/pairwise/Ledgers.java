@@ -87,7 +87,11 @@ final class Ledgers {
 
 	/** The keys that the commit of the first partition names. */
 	static List<DeferredKey> deferred(World world) {
-		OffsetAndMetadata commit = world.kafka.commits.get(new TopicPartition(World.TOPIC, 0));
+		return deferred(world, World.TOPIC);
+	}
+
+	static List<DeferredKey> deferred(World world, String topic) {
+		OffsetAndMetadata commit = world.kafka.commits.get(new TopicPartition(topic, 0));
 		return AckedSetCodec.decode(commit.offset(), commit.metadata()).orElseThrow().deferred();
 	}
 

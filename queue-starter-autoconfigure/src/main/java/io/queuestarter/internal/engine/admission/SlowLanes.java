@@ -89,9 +89,8 @@ public final class SlowLanes {
 	 * full.</li>
 	 * <li>{@code followsMoved}: it has just moved records and more are waiting, so its
 	 * new records move, too.</li>
-	 * <li>{@code isQuick}: a much slower lane has a backlog. This lane's records would
-	 * wait behind that backlog in the side topic, so they stay until they have added too
-	 * much lag.</li>
+	 * <li>{@code isQuick}: a much slower lane has a backlog. This lane's records stay
+	 * until they have added too much lag.</li>
 	 * <li>{@code isBehind}: more of its records wait than run.</li>
 	 * <li>{@code hasThirdParty}: another lane is active besides those slower lanes, so
 	 * less added lag is tolerated.</li>

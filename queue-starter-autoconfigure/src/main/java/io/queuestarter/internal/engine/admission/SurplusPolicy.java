@@ -32,7 +32,7 @@ final class SurplusPolicy {
 	 * Lag that such a backlog may add while no other quick party is active. The backlog
 	 * must move in the end, because records of other parties may lie unread behind it.
 	 */
-	private static final long LONG_LAG_MILLIS = 60_000;
+	private static final long LONG_LAG_MILLIS = 15_000;
 
 	/** Moves or a backlog have ended if they were not seen for this time. */
 	private static final long END_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -86,10 +86,10 @@ final class SurplusPolicy {
 	}
 
 	/**
-	 * Whether the record of a quick party stays in its partition. In the side topic, it
-	 * would wait behind the backlog of a slow party. So it moves only if its partition
-	 * keeps falling behind. For example, if records were 2 s old when the backlog began
-	 * and are now 8 s old, the backlog has added 6 s of lag.
+	 * Whether the record of a quick party stays in its partition. Its backlog is often
+	 * gone soon, and a move costs a write. So it moves only if its partition keeps
+	 * falling behind. For example, if records were 2 s old when the backlog began and are
+	 * now 8 s old, the backlog has added 6 s of lag.
 	 */
 	private synchronized boolean stays(Object party, Delivery delivery, boolean isBehind, boolean hasThirdParty,
 			long nowNanos) {
@@ -114,7 +114,7 @@ final class SurplusPolicy {
 	 * full
 	 * @param followsMoved whether its new records move, too, because it has just moved
 	 * records and others still wait
-	 * @param isQuick whether an overloaded party is much slower
+	 * @param isQuick whether its backlog may be gone soon
 	 * @param isBehind whether more of its records wait than run
 	 * @param hasThirdParty whether a further party is active, which is not slow
 	 */

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -22,6 +23,15 @@ final class TenantComparison {
 
 	/** A tenant with more than one in this many of the used slots is large. */
 	private static final int ONE_IN = 50;
+
+	/** Fewer waiting records are no backlog. */
+	private static final int BACKLOG = 8;
+
+	/** Quicker calls free the buffer about as soon as a move would. */
+	private static final long NOTICEABLE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+	/** Such calls are slow whatever the other tenants do. */
+	private static final long SLOW_NANOS = TimeUnit.SECONDS.toNanos(1);
 
 	private final Map<String, TenantLoad> loads;
 
@@ -67,8 +77,8 @@ final class TenantComparison {
 	 * <li>It delays others.</li>
 	 * <li>It is slow, has just moved records and has more waiting, so its new records
 	 * move, too.</li>
-	 * <li>It is much quicker than an overloaded tenant, behind whose backlog it would
-	 * wait in the side topic.</li>
+	 * <li>Its backlog may soon be gone: it is much quicker than an overloaded tenant, or
+	 * only as slow as all others.</li>
 	 * <li>It is behind.</li>
 	 * <li>A further tenant is active, besides this tenant and those slower tenants.</li>
 	 * </ul>
@@ -80,9 +90,14 @@ final class TenantComparison {
 		TenantLoad load = loadOf(tenant);
 		boolean isKnown = !isUndecided(load);
 		long slowerTenants = slowerThan(load);
-		return new SurplusPolicy.Assessment(isKnown && hasTooMany, isKnown && delaysOthers(load),
-				isKnown && isMoving && load.waiting() > 0 && isSlow(load), slowerTenants > 0, isBehind(load),
-				this.loads.size() > slowerTenants + 1);
+		// A quicker tenant may lie unread behind the backlogs of equal tenants.
+		boolean hidesOthers = load.callTime().recentNanos() >= NOTICEABLE_NANOS
+				&& load.waiting() >= (isMoving ? 1 : BACKLOG);
+		boolean isAmongEquals = hidesOthers && !hasTooMany && !isSlow(load) && slowerTenants == 0;
+		return new SurplusPolicy.Assessment(isKnown && hasTooMany, isKnown && (delaysOthers(load) || hidesOthers),
+				isKnown && isMoving && load.waiting() > 0 && (isSlow(load) || hidesOthers),
+				(slowerTenants > 0 || isAmongEquals) && load.callTime().usualNanos() < SLOW_NANOS, isBehind(load),
+				!isAmongEquals && this.loads.size() > slowerTenants + 1);
 	}
 
 	/** A tenant that has not had a slot lately counts as new. */

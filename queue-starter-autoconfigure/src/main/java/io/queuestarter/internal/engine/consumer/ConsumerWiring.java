@@ -17,6 +17,7 @@ import io.queuestarter.internal.engine.consumer.client.DeniedTopics;
 import io.queuestarter.internal.engine.consumer.client.Positions;
 import io.queuestarter.internal.engine.consumer.commit.Committer;
 import io.queuestarter.internal.engine.consumer.commit.LastCommit;
+import io.queuestarter.internal.engine.consumer.deferred.PartyFeeder;
 import io.queuestarter.internal.engine.consumer.deferred.Sweeps;
 import io.queuestarter.internal.engine.consumer.freshfirst.FreshFirst;
 import io.queuestarter.internal.engine.consumer.freshfirst.Gaps;
@@ -148,6 +149,7 @@ public final class ConsumerWiring {
 				(now) -> unblocker.unblockIfDue(ranges, now),
 				(now) -> refetcher.collectWanted(ranges, now),
 				rereader,
+				new PartyFeeder(intake),
 
 				// 7. Commit the newest watermarks and crash marks. Records may wait for a crash mark, so
 				// the crash search can ask for an early commit.

@@ -110,7 +110,7 @@ public final class CrashSearch implements PollStep {
 			}
 			case ALONE -> {
 				// The commit that has settled the record may still name it.
-				if (!partition.ranges().backlogs().beginsAt(plan.offset()) && partition.ranges()
+				if (!partition.ranges().backlogs().mayHold(plan.offset()) && partition.ranges()
 					.all()
 					.stream()
 					.anyMatch((range) -> range.progress().above().settled().contains(plan.offset()))) {

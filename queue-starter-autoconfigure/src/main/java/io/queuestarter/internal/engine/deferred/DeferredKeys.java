@@ -2,14 +2,12 @@ package io.queuestarter.internal.engine.deferred;
 
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
@@ -20,9 +18,7 @@ import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.Digests;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
-import io.queuestarter.internal.engine.delivery.range.LostRecords;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
-import io.queuestarter.internal.engine.delivery.range.Progress;
 import io.queuestarter.internal.engine.ledger.DeferredKey;
 
 /**
@@ -65,24 +61,13 @@ import io.queuestarter.internal.engine.ledger.DeferredKey;
  * - Whatever forgets the settled offsets from X on also lowers each "from" to X, as
  * lowerTo() does. Otherwise the ledger would run a record beside the backlog of its key.
  */
-public final class DeferredKeys implements BacklogStrategy {
-
-	private final PartitionRange range;
-
-	private final BacklogStrategy ofOtherKeys;
+public final class DeferredKeys extends BacklogTable<DeferredBacklog> {
 
 	private final DeferralObstacles obstacles;
 
 	private final Map<Long, DeferredBacklog> byDigest = new HashMap<>();
 
-	/** Volatile; in the order in which the keys were deferred. */
-	private volatile List<DeferredBacklog> all = List.of();
-
-	private long recordsTaken;
-
 	private long bytesPerKey;
-
-	private long turns;
 
 	/**
 	 * Creates the table of a partition that has just been assigned.
@@ -91,8 +76,7 @@ public final class DeferredKeys implements BacklogStrategy {
 	 */
 	public DeferredKeys(PartitionRange range, List<DeferredKey> stored, Deferring deferring,
 			BacklogStrategy ofOtherKeys) {
-		this.range = range;
-		this.ofOtherKeys = ofOtherKeys;
+		super(range, ofOtherKeys);
 		this.obstacles = new DeferralObstacles(range.ledger(), deferring == Deferring.ON);
 		stored.forEach((key) -> add(new DeferredBacklog(range, key)));
 	}
@@ -133,9 +117,16 @@ public final class DeferredKeys implements BacklogStrategy {
 		this.range.ledger().advance();
 	}
 
-	private void add(DeferredBacklog backlog) {
+	@Override
+	void add(DeferredBacklog backlog) {
+		super.add(backlog);
 		this.byDigest.put(backlog.digest(), backlog);
-		this.all = Stream.concat(this.all.stream(), Stream.of(backlog)).toList();
+	}
+
+	@Override
+	void remove(DeferredBacklog backlog) {
+		super.remove(backlog);
+		this.byDigest.remove(backlog.digest());
 	}
 
 	@Override
@@ -146,9 +137,7 @@ public final class DeferredKeys implements BacklogStrategy {
 		// asked first.
 		DeferredBacklog backlog = covering(record);
 		if (backlog != null) {
-			boolean isNew = record.offset() >= range.ledger().knownEnd();
-			range.ledger().appendSettled(record.offset());
-			return (backlog.pass(record.offset(), isNew) && hasRoom(backlog))
+			return (backlog.pass(record.offset()) && hasRoom(backlog))
 					? take(backlog, record, contexts.apply(record), nowNanos) : null;
 		}
 		if (isRestored) {
@@ -164,42 +153,41 @@ public final class DeferredKeys implements BacklogStrategy {
 		return delivery;
 	}
 
-	/** The backlog that must still get this record, or null. */
+	@Override
 	public @Nullable DeferredBacklog covering(ConsumerRecord<byte[], byte[]> record) {
 		DeferredBacklog backlog = (!isEmpty() && isDeferrable(record)) ? this.byDigest.get(Digests.ofKey(record.key()))
 				: null;
 		return (backlog != null && record.offset() >= backlog.cursor()) ? backlog : null;
 	}
 
+	@Override
+	public void readAgain(DeferredBacklog backlog, ConsumerRecord<byte[], byte[]> record, Dispatch dispatch,
+			long nowNanos) {
+		dispatch.admit(record, (context) -> take(backlog, record, context, nowNanos));
+	}
+
 	/** Takes the next record of a backlog into memory. */
 	public Delivery take(DeferredBacklog backlog, ConsumerRecord<byte[], byte[]> record, RecordContext context,
 			long nowNanos) {
-		Delivery delivery = this.range.admitOutsideLedger(record, context, nowNanos);
+		Delivery delivery = deliveryOf(record, context, nowNanos);
 		// The key is cached while the content is there.
 		delivery.orderKey();
 		delivery.setDeferrable(true);
 		backlog.addNext(delivery);
-		this.recordsTaken++;
 		return delivery;
 	}
 
 	@Override
 	public void advance() {
 		this.obstacles.advance();
-		for (DeferredBacklog backlog : this.all) {
-			backlog.advance();
-			if (backlog.isEmpty() && this.range.ledger().restoredRangesAhead() == 0) {
-				this.byDigest.remove(backlog.digest());
-				this.all = this.all.stream().filter((other) -> other != backlog).toList();
-			}
-		}
+		super.advance();
 	}
 
 	@Override
 	public boolean holdOr(Delivery delivery, Runnable enter) {
 		if (!isEmpty() && !delivery.isInBacklog() && !delivery.isDeferrable() && delivery.orderKey() != null) {
 			long digest = DeliveryOrder.digestOf(delivery);
-			for (DeferredBacklog backlog : this.all) {
+			for (DeferredBacklog backlog : all()) {
 				if (backlog.digest() == digest
 						&& !(delivery.goesBeforeWaiting() && delivery.sourceOffset() < backlog.from())) {
 					return backlog.awaited().holdOr(delivery, enter);
@@ -212,102 +200,32 @@ public final class DeferredKeys implements BacklogStrategy {
 
 	@Override
 	public void close() {
-		this.all.forEach((backlog) -> backlog.awaited().dispatchAll());
-	}
-
-	@Override
-	public boolean makeRoom(PartitionRange range, long nowNanos) {
-		return this.ofOtherKeys.makeRoom(range, nowNanos);
-	}
-
-	@Override
-	public void dropIfBehindDropped(Delivery delivery) {
-		// The backlog of a deferred key limits its own memory.
-		if (!delivery.isInBacklog()) {
-			this.ofOtherKeys.dropIfBehindDropped(delivery);
-		}
-	}
-
-	@Override
-	public void lowerTo(long offset) {
-		this.all.forEach((backlog) -> backlog.lowerTo(offset));
-	}
-
-	@Override
-	public void lose(long from, long logStart, LostRecords lost) {
-		LostRecords.Count count = LostRecords.Count.NONE;
-		for (DeferredBacklog backlog : this.all) {
-			count = count.plus(backlog.lose(from, logStart, lost));
-		}
-		lost.inBacklogs(this.range.partition(), count, logStart);
-	}
-
-	@Override
-	public Progress addTo(Progress ofLedger) {
-		return isEmpty() ? ofLedger : ofLedger.withDeferred(this.all.stream().map(DeferredBacklog::stored).toList());
-	}
-
-	@Override
-	public void forEachOutstanding(Consumer<? super Delivery> visitor) {
-		this.all.forEach((backlog) -> backlog.forEachOutstanding(visitor));
-	}
-
-	@Override
-	public boolean isInherited(long offset) {
-		return !isEmpty() && this.all.stream().anyMatch((backlog) -> backlog.isInherited(offset));
-	}
-
-	@Override
-	public boolean hasUntried() {
-		return this.all.stream().anyMatch((backlog) -> backlog.isUntried() && !backlog.isEmpty());
-	}
-
-	@Override
-	public boolean awaitsRecords() {
-		return this.all.stream().anyMatch((backlog) -> backlog.first() == null && backlog.hasRecordsInLog());
-	}
-
-	@Override
-	public long recordsTaken() {
-		return this.recordsTaken;
-	}
-
-	@Override
-	public List<DeferredBacklog> all() {
-		return this.all;
+		all().forEach((backlog) -> backlog.awaited().dispatchAll());
 	}
 
 	/**
-	 * Sets the memory for each key. A key that has far more returns its followers to the
+	 * All keys get an equal share. A key that has far more returns its followers to the
 	 * log.
 	 */
-	public void setBytesPerKey(long bytes) {
+	@Override
+	public void setBytes(long total) {
+		long bytes = total / Math.max(1, size());
 		if (bytes < this.bytesPerKey) {
-			this.all.stream()
+			all().stream()
 				.filter((backlog) -> !backlog.isBelow(2 * bytes))
 				.forEach(DeferredBacklog::returnFollowersToLog);
 		}
 		this.bytesPerKey = bytes;
 	}
 
-	/** Whether a backlog may take a further record into memory. */
+	@Override
 	public boolean hasRoom(DeferredBacklog backlog) {
 		return backlog.isBelow(this.bytesPerKey);
 	}
 
-	/**
-	 * The backlog whose turn it is to be read, among those that have used half of their
-	 * records; or null.
-	 */
-	public @Nullable DeferredBacklog nextToRead() {
-		DeferredBacklog next = this.all.stream()
-			.filter((backlog) -> backlog.hasRecordsInLog() && backlog.isBelow(this.bytesPerKey / 2))
-			.min(Comparator.comparingLong((backlog) -> backlog.turn))
-			.orElse(null);
-		if (next != null) {
-			next.turn = ++this.turns;
-		}
-		return next;
+	@Override
+	boolean isRunningOut(DeferredBacklog backlog) {
+		return backlog.isBelow(this.bytesPerKey / 2);
 	}
 
 	/** What keeps further keys from being deferred. */

@@ -384,6 +384,11 @@ public final class Delivery extends DeliveryHistory {
 		return isReturnable() && (release(DeliveryState.QUEUED) || release(DeliveryState.WAITING));
 	}
 
+	/** Releases the record if it waits, and has had no attempt since it was polled. */
+	public boolean releaseIfUntried() {
+		return !isBegun() && (release(DeliveryState.QUEUED) || release(DeliveryState.WAITING));
+	}
+
 	/**
 	 * Releases the record unsettled and cancels its open attempt.
 	 * @return {@code true} if an attempt or a copy was in progress

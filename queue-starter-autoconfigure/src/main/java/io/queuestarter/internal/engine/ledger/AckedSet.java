@@ -1,5 +1,7 @@
 package io.queuestarter.internal.engine.ledger;
 
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 
 /**
@@ -33,7 +35,7 @@ public record AckedSet(OffsetRanges settled, long startedEnd, List<Long> gapEnds
 	 * Whether a deferred key covers the unscheduled record with this digest and offset.
 	 */
 	public boolean covers(long digest, long offset) {
-		return this.deferred.stream().anyMatch((key) -> key.digest() == digest && key.from() <= offset);
+		return this.deferred.stream().anyMatch((key) -> key.digest() == digest && key.covers(offset));
 	}
 
 	/** Whether {@code settled} also has the offsets of unfinished records. */
@@ -57,10 +59,17 @@ public record AckedSet(OffsetRanges settled, long startedEnd, List<Long> gapEnds
 	}
 
 	/**
-	 * Returns this progress without the deferred key that begins last. No offset from
-	 * there on stays settled, because nothing would cover the records of that key.
+	 * Returns this progress with a shorter list of backlogs. The longest list of finished
+	 * ranges is halved. If there is none, the key that begins last is left out. No offset
+	 * from there on then stays settled, because nothing would cover the records of that
+	 * key.
 	 */
-	AckedSet withoutLatestKey() {
+	AckedSet shortened() {
+		DeferredKey longest = Collections.max(this.deferred, Comparator.comparingInt(DeferredKey::ranges));
+		if (longest.ranges() > 0) {
+			return new AckedSet(this.settled, this.startedEnd, this.gapEnds,
+					this.deferred.stream().map((key) -> key.equals(longest) ? key.halved() : key).toList());
+		}
 		long end = this.deferred.stream().mapToLong(DeferredKey::from).max().orElseThrow();
 		return new AckedSet(this.settled.below(end), this.startedEnd, List.of(),
 				this.deferred.stream().filter((key) -> key.from() < end).toList());

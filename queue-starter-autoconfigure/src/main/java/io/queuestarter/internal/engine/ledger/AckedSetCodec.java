@@ -54,6 +54,9 @@ import java.util.zip.CRC32C;
  * to the front. If the records without a key are deferred, the prefix is {@code qs6},
  * because a reader of {@code qs5} would take those for finished. The layout is the same.
  * <p>
+ * With deferred tenants or lanes, the prefix is {@code qs7}, and each entry goes on with
+ * its {@link PartyText}.
+ * <p>
  * A text that {@linkplain #resize probes} the broker's limit is filled with marks of a
  * pause that has ended, or with padding of a bitmap in multiples of eight bytes.
  * <p>
@@ -86,6 +89,8 @@ public final class AckedSetCodec {
 	static final String PREFIX_WITH_KEYS = "qs5";
 
 	static final String PREFIX_WITH_NO_KEY = "qs6";
+
+	static final String PREFIX_WITH_PARTIES = "qs7";
 
 	static final char RUNS = 'r';
 
@@ -282,7 +287,7 @@ public final class AckedSetCodec {
 		Encoded encoded = encodeRanges(new Header(stamp.packWith(Math.max(set.startedEnd() - watermark, 0)), mark,
 				watermark, front, set.deferred()), List.of(), copies);
 		if (encoded.text().isEmpty()) {
-			return new Encoded(encode(watermark, set.withoutLatestKey(), stamp, mark, copies).text(), true);
+			return new Encoded(encode(watermark, set.shortened(), stamp, mark, copies).text(), true);
 		}
 		if (!encoded.truncated()) {
 			return encoded;
@@ -504,6 +509,9 @@ public final class AckedSetCodec {
 			if (this.keys.isEmpty()) {
 				return PREFIX;
 			}
+			if (this.keys.getFirst().party() != null) {
+				return PREFIX_WITH_PARTIES;
+			}
 			return this.keys.stream().allMatch(DeferredKey::isNamedByHash) ? PREFIX_WITH_KEYS : PREFIX_WITH_NO_KEY;
 		}
 
@@ -524,7 +532,7 @@ public final class AckedSetCodec {
 	/** Buffer for one encoding. */
 	private static final class Encoding {
 
-		private final byte[] content;
+		private byte[] content;
 
 		private int length;
 
@@ -555,11 +563,29 @@ public final class AckedSetCodec {
 		private void writeKeys(Header header) {
 			writeVarint(header.front() - header.watermark());
 			writeVarint(header.keys().size());
+			List<String> headers = List.of();
 			for (DeferredKey key : header.keys()) {
-				ByteBuffer.wrap(this.content).putLong(this.length, key.digest());
-				this.length += Long.BYTES;
+				write(ByteBuffer.allocate(Long.BYTES).putLong(key.digest()).array());
 				writeVarint(key.from() - header.watermark());
 				writeVarint(key.records());
+				DeferredKey.Party party = key.party();
+				if (party != null) {
+					write(PartyText.write(party, headers, key.from(), header.watermark()));
+					headers = party.headers();
+				}
+			}
+		}
+
+		private void write(byte[] bytes) {
+			makeRoom(bytes.length);
+			System.arraycopy(bytes, 0, this.content, this.length, bytes.length);
+			this.length += bytes.length;
+		}
+
+		/** A list of backlogs is written whole, before it is known whether it fits. */
+		private void makeRoom(int bytes) {
+			if (this.length + bytes > this.content.length) {
+				this.content = Arrays.copyOf(this.content, 2 * (this.length + bytes));
 			}
 		}
 
@@ -577,6 +603,7 @@ public final class AckedSetCodec {
 		}
 
 		void writeVarint(long number) {
+			makeRoom(MAX_VARINT_BYTES);
 			long rest = number;
 			while ((rest & ~0x7FL) != 0) {
 				this.content[this.length++] = (byte) ((rest & 0x7F) | 0x80);
@@ -601,6 +628,7 @@ public final class AckedSetCodec {
 			return switch (prefix) {
 				case PREFIX_WITH_KEYS -> (char) (letter | 0x100);
 				case PREFIX_WITH_NO_KEY -> (char) (letter | 0x200);
+				case PREFIX_WITH_PARTIES -> (char) (letter | 0x400);
 				default -> letter;
 			};
 		}

@@ -71,7 +71,8 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark, L
 
 	private static boolean hasKeys(String metadata) {
 		return metadata.startsWith(AckedSetCodec.PREFIX_WITH_KEYS)
-				|| metadata.startsWith(AckedSetCodec.PREFIX_WITH_NO_KEY);
+				|| metadata.startsWith(AckedSetCodec.PREFIX_WITH_NO_KEY)
+				|| metadata.startsWith(AckedSetCodec.PREFIX_WITH_PARTIES);
 	}
 
 	private static Optional<AckedSetText> read(long watermark, String prefix, char letter, byte[] body) {
@@ -163,10 +164,16 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark, L
 	/** Under {@code qs5}, each number is the hash of a key, whatever its value. */
 	private static List<DeferredKey> readKeys(long watermark, String prefix, ByteBuffer reader) {
 		List<DeferredKey> keys = new ArrayList<>();
+		DeferredKey.Party party = null;
 		for (long left = readVarint(reader); left > 0; left--) {
 			long stored = reader.getLong();
 			long digest = prefix.equals(AckedSetCodec.PREFIX_WITH_KEYS) ? DeferredKey.digestOfHash(stored) : stored;
-			keys.add(new DeferredKey(digest, Math.addExact(watermark, readVarint(reader)), readVarint(reader)));
+			long from = Math.addExact(watermark, readVarint(reader));
+			long records = readVarint(reader);
+			if (prefix.equals(AckedSetCodec.PREFIX_WITH_PARTIES)) {
+				party = PartyText.read(reader, (party != null) ? party.headers() : List.of(), from, watermark);
+			}
+			keys.add(new DeferredKey(digest, from, records, party));
 		}
 		return List.copyOf(keys);
 	}
@@ -224,7 +231,7 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark, L
 		return reader.position() - start > 1 && reader.get(reader.position() - 1) == 0;
 	}
 
-	private static long readVarint(ByteBuffer reader) {
+	static long readVarint(ByteBuffer reader) {
 		long number = 0;
 		for (int shift = 0; shift < Long.SIZE; shift += 7) {
 			byte part = reader.get();

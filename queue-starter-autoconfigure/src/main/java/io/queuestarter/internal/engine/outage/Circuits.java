@@ -123,6 +123,11 @@ public final class Circuits {
 		return this.settings.keyHeader() == null && this.keyed.isEmpty();
 	}
 
+	/** Whether a bean has given keys to records. */
+	public boolean hasKeysWithoutHeader() {
+		return this.settings.keyHeader() == null && !this.keyed.isEmpty();
+	}
+
 	private CircuitBreaker breaker(String name) {
 		if (!this.settings.pauses()) {
 			// This breaker is not taken from the registry, because the application may

@@ -142,9 +142,14 @@ public final class QueueLanes {
 		List<Lane> lanes = this.engines.stream().map(LaneEngine::parts).toList();
 		return new PartitionUnblocker(
 				new BacklogStrategies.Settings(this.settings.properties().ordering(), this.settings.deferring(),
-						this.settings.readsLetters(), mayReread),
+						this.settings.readsLetters(), mayReread, partyHeaders()),
 				lanes, refetcher, new QueuedSurplus(lanes, this.admission.surplusRule(), this.copyWriter), moveLogLimit,
 				nowNanos);
+	}
+
+	private List<String> partyHeaders() {
+		String ofLanes = this.settings.lanes().served().isEmpty() ? null : this.settings.properties().lanes().header();
+		return Stream.concat(this.headers.keySet().stream(), Stream.ofNullable(ofLanes)).distinct().sorted().toList();
 	}
 
 	/** Creates the sorter by which a new consumer submits its records to the lanes. */

@@ -1,7 +1,9 @@
 package io.queuestarter.internal.engine.room;
 
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 
@@ -12,12 +14,15 @@ import org.slf4j.LoggerFactory;
 
 import io.queuestarter.Ordering;
 import io.queuestarter.internal.engine.admission.Lane;
+import io.queuestarter.internal.engine.deferred.BacklogTable;
 import io.queuestarter.internal.engine.deferred.DeferredKeys;
+import io.queuestarter.internal.engine.deferred.DeferredParties;
 import io.queuestarter.internal.engine.deferred.Deferring;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.Progress;
+import io.queuestarter.internal.engine.ledger.DeferredKey;
 import io.queuestarter.internal.engine.waiting.Refetcher;
 
 /**
@@ -35,6 +40,14 @@ public final class BacklogStrategies {
 	/** That of side and schedule partitions. */
 	private final BacklogStrategy ofCopies;
 
+	/** Makes room in a side partition with {@link DeferredParties}. */
+	private final BacklogStrategy ofParties;
+
+	private final List<String> partyHeaders;
+
+	/** The side partitions whose strategy is {@link DeferredParties}. */
+	private final Set<TopicPartition> sides = new HashSet<>();
+
 	/** Null unless records wait for earlier ones. */
 	private final @Nullable OrderedBacklogs ordered;
 
@@ -46,36 +59,50 @@ public final class BacklogStrategies {
 		this.deferring = deferring;
 		this.ofSource = BacklogStrategy.NONE;
 		this.ofCopies = BacklogStrategy.NONE;
+		this.ofParties = BacklogStrategy.NONE;
+		this.partyHeaders = List.of();
 		this.ordered = null;
 	}
 
 	BacklogStrategies(Settings settings, List<Lane> lanes, Blockers blockers, Refetcher refetcher,
 			QueuedSurplus surplus) {
 		this.deferring = settings.deferring();
+
 		boolean keepsOrder = switch (settings.ordering()) {
 			case UNORDERED -> false;
 			case KEY, PARTITION -> true;
 		};
+		this.partyHeaders = keepsOrder ? List.of() : settings.partyHeaders();
 		RefetchSelector selector = new RefetchSelector(lanes, blockers, refetcher, surplus, keepsOrder);
 		if (keepsOrder) {
 			this.ofSource = new StayInLog(blockers, selector, lanes.size() > 1, this.sources);
 			this.ofCopies = this.ofSource;
+			// It defers no party, but finishes those of a former owner without ordering.
+			this.ofParties = this.ofSource;
 			this.ordered = new OrderedBacklogs(lanes, settings.ordering() == Ordering.KEY, refetcher,
 					settings.mayReread());
 		}
 		else {
 			this.ofSource = settings.readsLetters() ? new FailedLetters(blockers, selector) : new MoveAside(blockers);
-			this.ofCopies = new SidePartition(blockers, selector);
+			SidePartition side = new SidePartition(blockers, selector);
+			this.ofCopies = side;
+			this.ofParties = new PartyDeferrer(side, () -> settings.mayReread().getAsBoolean()
+					&& lanes.stream().noneMatch((lane) -> lane.circuits().hasKeysWithoutHeader()));
 			this.ordered = null;
 		}
 	}
 
 	/** Chooses the strategy of a partition that begins with some progress. */
 	public BacklogStrategy open(PartitionRange range, Progress progress) {
+		List<DeferredKey> stored = progress.above().deferred();
+		if (supportsParties(range.role()) && !(this.partyHeaders.isEmpty() && stored.isEmpty())) {
+			this.sides.add(range.partition());
+			return new DeferredParties(range, this.partyHeaders, stored, this.ofParties);
+		}
 		if (!supportsKeys(range.role())) {
 			return range.role().allowsSkipping() ? this.ofSource : this.ofCopies;
 		}
-		DeferredKeys keys = new DeferredKeys(range, progress.above().deferred(), this.deferring, this.ofSource);
+		DeferredKeys keys = new DeferredKeys(range, stored, this.deferring, this.ofSource);
 		this.sources.put(range.partition(), keys);
 		return keys;
 	}
@@ -84,9 +111,15 @@ public final class BacklogStrategies {
 		return this.deferring != Deferring.UNSUPPORTED && role.allowsSkipping();
 	}
 
+	private static boolean supportsParties(TopicRole role) {
+		return role.buffer() == TopicRole.Buffer.ASIDE;
+	}
+
 	/** The part of the stored progress from which a partition's strategy can continue. */
 	public Progress restore(TopicPartition partition, TopicRole role, Progress stored) {
-		if (supportsKeys(role) || stored.above().deferred().isEmpty()) {
+		List<DeferredKey> keys = stored.above().deferred();
+		boolean hasParties = !keys.isEmpty() && keys.getFirst().party() != null;
+		if (keys.isEmpty() || (hasParties ? supportsParties(role) : supportsKeys(role))) {
 			return stored;
 		}
 		LOGGER.warn(
@@ -98,11 +131,12 @@ public final class BacklogStrategies {
 	/** Forgets a partition that is no longer read. */
 	public void close(TopicPartition partition) {
 		this.sources.remove(partition);
+		this.sides.remove(partition);
 	}
 
-	/** Whether the strategy of any partition is {@link DeferredKeys}. */
-	public boolean mayHaveDeferredKeys() {
-		return !this.sources.isEmpty();
+	/** Whether the strategy of any partition is a {@link BacklogTable}. */
+	public boolean mayHaveBacklogsInLog() {
+		return !this.sources.isEmpty() || !this.sides.isEmpty();
 	}
 
 	/**
@@ -125,8 +159,10 @@ public final class BacklogStrategies {
 	 *
 	 * @param readsLetters whether the queue runs a dead-letter listener
 	 * @param mayReread whether a record is certainly the same when it is read again
+	 * @param partyHeaders the headers that name the tenant, lane and circuit of a record
 	 */
-	public record Settings(Ordering ordering, Deferring deferring, boolean readsLetters, BooleanSupplier mayReread) {
+	public record Settings(Ordering ordering, Deferring deferring, boolean readsLetters, BooleanSupplier mayReread,
+			List<String> partyHeaders) {
 	}
 
 }

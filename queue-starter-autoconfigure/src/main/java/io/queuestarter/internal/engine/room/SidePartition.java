@@ -115,6 +115,16 @@ record SidePartition(Blockers blockers, RefetchSelector selector) implements Bac
 				&& (delivery.isDropped() ? delivery.range().dropped().isScattered() : delivery.attempt() != null);
 	}
 
+	/** Moves a waiting record to the schedule topic, and returns whether it has tried. */
+	boolean moveIfPossible(Delivery delivery, long nowNanos) {
+		boolean isPossible = !isUnderWay(delivery) && delivery.mayMove(nowNanos) && delivery.context().isServed()
+				&& !delivery.isWithFormerOwner();
+		if (isPossible) {
+			move(delivery, nowNanos);
+		}
+		return isPossible;
+	}
+
 	private void move(Delivery delivery, long nowNanos) {
 		Lane lane = this.blockers.lane(delivery);
 		long until = delivery.waitsUntil();

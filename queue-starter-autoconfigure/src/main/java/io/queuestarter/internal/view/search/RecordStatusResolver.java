@@ -10,6 +10,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.engine.deferred.PartyRule;
 import io.queuestarter.internal.engine.delivery.Digests;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.headers.RetryState;
@@ -98,7 +99,9 @@ final class RecordStatusResolver {
 			}
 		}
 		if (isInBacklog && offset >= status.listedTo() && status.isPolled(offset)) {
-			return new RecordStatus(State.WAITING, WaitReason.KEY, null, instance, null);
+			return new RecordStatus(State.WAITING,
+					this.queue.settings().properties().isOrdered() ? WaitReason.KEY : WaitReason.TENANT, null, instance,
+					null);
 		}
 		return (offset < status.listedTo()) ? null
 				: statusOfUnlisted(record, status.isPolled(offset) ? State.UNFINISHED : State.NOT_READ, instance);
@@ -115,8 +118,8 @@ final class RecordStatusResolver {
 	 */
 	private boolean isInBacklog(TopicPartition partition, ConsumerRecord<byte[], byte[]> record) {
 		AckedSet progress = progressOf(partition);
-		return progress.hasBacklogs() && !Schedule.hasHeader(record)
-				&& progress.covers(Digests.ofKey(record.key()), record.offset());
+		return progress.hasBacklogs() && (PartyRule.isCovered(progress, record)
+				|| (!Schedule.hasHeader(record) && progress.covers(Digests.ofKey(record.key()), record.offset())));
 	}
 
 	private AckedSet progressOf(TopicPartition partition) {

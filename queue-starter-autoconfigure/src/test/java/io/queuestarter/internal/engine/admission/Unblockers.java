@@ -23,9 +23,9 @@ public final class Unblockers {
 		List<Lane> lanes = List.of(lane);
 		SurplusRule rule = new SurplusRule(new SlowLanes(lanes, 0, time), false, (topic) -> false);
 		return new PartitionUnblocker(
-				new BacklogStrategies.Settings(Ordering.UNORDERED, Deferring.UNSUPPORTED, false, () -> true), lanes,
-				new Refetcher(Readers.NONE, 0, 0, 0, new LostRecords(""), time), new QueuedSurplus(lanes, rule, null),
-				new LogLimit(time::nanoTime), time.nanoTime());
+				new BacklogStrategies.Settings(Ordering.UNORDERED, Deferring.UNSUPPORTED, false, () -> true, List.of()),
+				lanes, new Refetcher(Readers.NONE, 0, 0, 0, new LostRecords(""), time),
+				new QueuedSurplus(lanes, rule, null), new LogLimit(time::nanoTime), time.nanoTime());
 	}
 
 }

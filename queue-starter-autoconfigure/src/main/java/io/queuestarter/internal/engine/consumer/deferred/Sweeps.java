@@ -4,7 +4,6 @@ import java.util.Collection;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -14,19 +13,22 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
 import io.queuestarter.internal.engine.consumer.intake.RangeReader;
-import io.queuestarter.internal.engine.deferred.DeferredBacklog;
-import io.queuestarter.internal.engine.deferred.DeferredKeys;
+import io.queuestarter.internal.engine.deferred.BacklogInLog;
+import io.queuestarter.internal.engine.deferred.BacklogTable;
+import io.queuestarter.internal.engine.deferred.DeferredParties;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.reread.Pass;
 import io.queuestarter.internal.engine.reread.RereadClient;
 
 /**
- * Asks for the backlogs of one consumer's deferred keys, with one {@link Sweep} at a time
- * in each partition. <em>Consumer thread only.</em>
+ * Asks for the backlogs of one consumer's deferred keys, tenants and lanes, with one
+ * {@link Sweep} at a time in each partition. <em>Consumer thread only.</em>
  */
 public final class Sweeps implements RereadClient {
 
 	private final Intake intake;
+
+	private boolean hasParties;
 
 	public Sweeps(Intake intake) {
 		this.intake = intake;
@@ -34,15 +36,15 @@ public final class Sweeps implements RereadClient {
 
 	@Override
 	public String subject() {
-		return "the records of deferred keys";
+		return this.hasParties ? "the records of deferred tenants or lanes" : "the records of deferred keys";
 	}
 
 	@Override
 	public Collection<TopicPartition> partitionsToRead() {
-		if (!this.intake.strategies().mayHaveDeferredKeys()) {
+		if (!this.intake.strategies().mayHaveBacklogsInLog()) {
 			return List.of();
 		}
-		// A partition with deferred keys is always busy, and few partitions are.
+		// A partition with such backlogs is always busy, and few partitions are.
 		List<PartitionRange> ranges = this.intake.flowControl()
 			.busy()
 			.stream()
@@ -57,59 +59,63 @@ public final class Sweeps implements RereadClient {
 	}
 
 	/**
-	 * All keys get an equal share. Those of one partition take at most a quarter of its
-	 * memory.
+	 * All backlogs get an equal share. Those of one partition take at most a quarter of
+	 * its memory.
 	 */
 	private void divideMemory(List<PartitionRange> ranges) {
 		int count = ranges.stream().mapToInt((range) -> range.backlogs().size()).sum();
 		for (PartitionRange range : ranges) {
-			DeferredKeys keys = Objects.requireNonNull(DeferredKeys.of(range));
-			keys.setBytesPerKey(Math.min(this.intake.bytesToReadAgain() / count,
-					range.memory().bytes().limit() / 4 / keys.all().size()));
+			if (range.backlogs() instanceof BacklogTable<?> table) {
+				this.hasParties = table instanceof DeferredParties;
+				table.setBytes(Math.min(this.intake.bytesToReadAgain() / count * table.size(),
+						range.memory().bytes().limit() / 4));
+			}
 		}
 	}
 
 	@Override
 	public @Nullable Pass nextPass(TopicPartition id) {
 		OwnedPartition partition = this.intake.partition(id);
-		DeferredKeys keys = (partition != null) ? DeferredKeys.of(partition.ranges().last()) : null;
-		if (partition == null || keys == null || !this.intake.admitsAgain(partition)) {
-			return null;
-		}
-		DeferredBacklog chosen = keys.nextToRead();
-		return (chosen != null) ? new Sweep(partition, keys, chosen) : null;
+		return (partition != null && this.intake.admitsAgain(partition)
+				&& partition.ranges().backlogs() instanceof BacklogTable<?> table) ? nextSweep(partition, table) : null;
+	}
+
+	private <B extends BacklogInLog> @Nullable Pass nextSweep(OwnedPartition partition, BacklogTable<B> table) {
+		B chosen = table.nextToRead();
+		return (chosen != null) ? new Sweep<>(partition, table, chosen) : null;
 	}
 
 	/**
-	 * One pass over a part of a partition's log, which gives deferred keys their next
-	 * records. It begins for one key, and also serves each key whose cursor it reaches. A
-	 * key that has no room for a record keeps its cursor there, and so gets no later
-	 * record of this sweep.
+	 * One pass over a part of a partition's log, which gives backlogs their next records.
+	 * It begins for one backlog, and also serves each whose cursor it reaches. A backlog
+	 * that has no room for a record keeps its cursor there, and so gets no later record
+	 * of this sweep.
 	 */
-	private final class Sweep implements Pass {
+	private final class Sweep<B extends BacklogInLog> implements Pass {
 
 		/**
-		 * A sweep begins up to this many offsets earlier, to serve other keys as well.
+		 * A sweep begins up to this many offsets earlier, to serve other backlogs as
+		 * well.
 		 */
 		private static final long NEAR_OFFSETS = 5_000;
 
 		private final OwnedPartition partition;
 
-		private final DeferredKeys keys;
+		private final BacklogTable<B> table;
 
-		private final DeferredBacklog chosen;
+		private final B chosen;
 
 		/** All records before this offset have been offered. */
 		private long position;
 
-		Sweep(OwnedPartition partition, DeferredKeys keys, DeferredBacklog chosen) {
+		Sweep(OwnedPartition partition, BacklogTable<B> table, B chosen) {
 			this.partition = partition;
-			this.keys = keys;
+			this.table = table;
 			this.chosen = chosen;
-			this.position = this.keys.all()
+			this.position = this.table.all()
 				.stream()
 				.filter(this::wantsRecords)
-				.mapToLong(DeferredBacklog::cursor)
+				.mapToLong(BacklogInLog::cursor)
 				.filter((cursor) -> cursor >= chosen.cursor() - NEAR_OFFSETS)
 				.min()
 				.orElse(chosen.cursor());
@@ -120,7 +126,7 @@ public final class Sweeps implements RereadClient {
 			return this.partition.reader().range();
 		}
 
-		/** It is over if it has served its key, or must not go on. */
+		/** It is over if it has served its backlog, or must not go on. */
 		@Override
 		public long position() {
 			boolean isOver = Sweeps.this.intake.partition(this.partition.id()) != this.partition
@@ -129,13 +135,13 @@ public final class Sweeps implements RereadClient {
 			return isOver ? OVER : this.position;
 		}
 
-		private boolean wantsRecords(DeferredBacklog backlog) {
-			return backlog.hasRecordsInLog() && this.keys.hasRoom(backlog);
+		private boolean wantsRecords(B backlog) {
+			return backlog.hasRecordsInLog() && this.table.hasRoom(backlog);
 		}
 
 		@Override
 		public void read(long from, Deque<ConsumerRecord<byte[], byte[]>> records, long end, long nowNanos) {
-			Set<DeferredBacklog> served = new HashSet<>(this.keys.all());
+			Set<B> served = new HashSet<>(this.table.all());
 			served.removeIf((backlog) -> backlog.cursor() < this.position);
 			// Later records are left to the partition's own reader.
 			long limit = Math.min(end, this.partition.reader().ledger().next());
@@ -148,14 +154,14 @@ public final class Sweeps implements RereadClient {
 			served.forEach((backlog) -> backlog.skipTo(this.position));
 		}
 
-		private void offer(ConsumerRecord<byte[], byte[]> record, Set<DeferredBacklog> served, long nowNanos) {
-			DeferredBacklog backlog = this.keys.covering(record);
+		private void offer(ConsumerRecord<byte[], byte[]> record, Set<B> served, long nowNanos) {
+			B backlog = this.table.covering(record);
 			if (backlog == null || !served.contains(backlog)) {
 				return;
 			}
-			if (this.keys.hasRoom(backlog)) {
-				Sweeps.this.intake.admitAgain(this.partition, record,
-						(context) -> this.keys.take(backlog, record, context, nowNanos));
+			if (this.table.hasRoom(backlog)) {
+				this.table.readAgain(backlog, record,
+						(next, take) -> Sweeps.this.intake.admitAgain(this.partition, next, take), nowNanos);
 			}
 			else {
 				backlog.skipTo(record.offset());
@@ -166,7 +172,7 @@ public final class Sweeps implements RereadClient {
 		@Override
 		public void deleted(long from, long logStart) {
 			// The partition's own reader may have polled later records in time.
-			this.keys.lose(0, Math.min(logStart, range().ledger().next()), Sweeps.this.intake.counts().lost());
+			this.table.lose(0, Math.min(logStart, range().ledger().next()), Sweeps.this.intake.counts().lost());
 		}
 
 	}

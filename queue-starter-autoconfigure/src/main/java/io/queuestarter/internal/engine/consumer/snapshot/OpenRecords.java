@@ -95,7 +95,7 @@ public final class OpenRecords {
 	 * backlog, or may do so in the log.
 	 */
 	public boolean mayAwaitItsTurn(long offset) {
-		if (offset < backlogsFrom() || this.ranges.backlogs().beginsAt(offset)) {
+		if (offset < backlogsFrom() || this.ranges.backlogs().hasTurn(offset)) {
 			return false;
 		}
 		Delivery delivery = find(offset);

@@ -100,9 +100,14 @@ public interface BacklogStrategy {
 		return ofLedger;
 	}
 
-	/** Number of backlogs, each of which needs an entry in the commit. Thread-safe. */
+	/** Number of backlogs. Thread-safe. */
 	default int size() {
 		return all().size();
+	}
+
+	/** The space that the backlogs need in the commit, in entries of a deferred key. */
+	default int entries() {
+		return size();
 	}
 
 	/** Whether the ledger alone tells which records are finished. Thread-safe. */
@@ -131,9 +136,19 @@ public interface BacklogStrategy {
 	default void forEachOutstanding(Consumer<? super Delivery> visitor) {
 	}
 
-	/** Whether a backlog begins at an offset. Thread-safe. */
-	default boolean beginsAt(long offset) {
+	/**
+	 * Whether a backlog has a record at an offset that waits for no earlier one.
+	 * Thread-safe.
+	 */
+	default boolean hasTurn(long offset) {
 		return all().stream().anyMatch((backlog) -> backlog.from() == offset);
+	}
+
+	/**
+	 * Whether a backlog may have an unfinished record at an offset that could start now.
+	 */
+	default boolean mayHold(long offset) {
+		return hasTurn(offset);
 	}
 
 	/** Whether a former owner has left a backlog at an offset. Thread-safe. */

@@ -70,7 +70,7 @@ public final class DroppedOffsets {
 	/**
 	 * Number of dropped records that need no entry of their own in the commit metadata.
 	 */
-	int savedEntries() {
+	public int savedEntries() {
 		// A run counts as two entries, because the lengths of a long run take up to
 		// twice the bytes.
 		return Math.max(0, this.count - 2 * this.runs.size());

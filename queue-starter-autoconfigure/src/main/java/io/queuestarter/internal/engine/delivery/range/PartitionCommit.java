@@ -134,7 +134,7 @@ public final class PartitionCommit {
 	 */
 	boolean hasMetadataSpace(PartitionRange range, int open) {
 		if (!this.ranges.isSplit()) {
-			return this.codec.hasRoomFor(range.ledger(), open, this.ranges.backlogs().size());
+			return this.codec.hasRoomFor(range.ledger(), open, this.ranges.backlogs().entries());
 		}
 		// A range without unsettled records may exceed its share if it holds the
 		// committed offset, or has settled offsets from an earlier commit ahead of it.
@@ -155,7 +155,7 @@ public final class PartitionCommit {
 	 */
 	double metadataLoad(PartitionRange range, ToIntFunction<PartitionRange> open) {
 		if (!this.ranges.isSplit()) {
-			return this.codec.load(range.ledger().span(), open.applyAsInt(range), this.ranges.backlogs().size());
+			return this.codec.load(range.ledger().span(), open.applyAsInt(range), this.ranges.backlogs().entries());
 		}
 		PartitionRange last = this.ranges.last();
 		double loadOfShare = 0;

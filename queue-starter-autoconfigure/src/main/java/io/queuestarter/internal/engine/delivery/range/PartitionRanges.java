@@ -241,7 +241,7 @@ public final class PartitionRanges implements RecordHolder {
 	 * first record is known to be unsettled.
 	 */
 	public boolean isPassed(long offset) {
-		return !this.backlogs.beginsAt(offset)
+		return !this.backlogs.mayHold(offset)
 				&& this.all.stream().noneMatch((range) -> range.ledger().watermark() <= offset && offset < range.end());
 	}
 

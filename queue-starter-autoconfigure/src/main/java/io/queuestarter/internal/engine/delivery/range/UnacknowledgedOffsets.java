@@ -79,8 +79,9 @@ public final class UnacknowledgedOffsets {
 		long end = Math.max(all.watermark(), above.settled().end());
 		OffsetRanges settled = OffsetRanges.union(List.of(open.build(), above.settled().missing(all.watermark(), end)))
 			.missing(all.watermark(), end);
-		return new Progress(all.watermark(), new AckedSet(settled, above.startedEnd(), above.gapEnds()),
-				all.leaderEpoch(), all.mark());
+		return new Progress(all.watermark(),
+				new AckedSet(settled, above.startedEnd(), above.gapEnds(), above.deferred()), all.leaderEpoch(),
+				all.mark());
 	}
 
 }

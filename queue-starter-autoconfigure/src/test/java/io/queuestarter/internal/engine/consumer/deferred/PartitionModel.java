@@ -97,7 +97,8 @@ final class PartitionModel {
 			case 2, 3, 4, 5 -> this.owner.poll(1 + this.random.nextInt(8));
 			case 6, 7, 8 -> this.owner.sweep(1 + this.random.nextInt(12));
 			case 9, 10, 11 -> defer();
-			case 12 -> this.owner.keys().setBytesPerKey(this.random.nextInt(4) * 400L);
+			case 12 ->
+				this.owner.keys().setBytes(this.random.nextInt(4) * 400L * Math.max(1, this.owner.keys().size()));
 			case 13, 14, 15 -> commit();
 			case 16 -> {
 				if (this.random.nextInt(3) == 0) {

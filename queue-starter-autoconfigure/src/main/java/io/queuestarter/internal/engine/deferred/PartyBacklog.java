@@ -1,0 +1,362 @@
+package io.queuestarter.internal.engine.deferred;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.headers.Schedule;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
+import io.queuestarter.internal.engine.delivery.range.RangeMemory;
+import io.queuestarter.internal.engine.ledger.DeferredKey;
+import io.queuestarter.internal.engine.ledger.OffsetRanges;
+
+/**
+ * The unfinished records of one deferred {@linkplain PartyRule party}. They are in one of
+ * three places:
+ * <ol>
+ * <li>The oldest are dispatched, and may finish in any order. Each can cost space in the
+ * commit, so there are only as many as the party may soon run.</li>
+ * <li>The next are <em>read ahead</em>, so that one sweep serves many turns.</li>
+ * <li>All others wait in the log.</li>
+ * </ol>
+ * <em>Consumer thread only</em>, except where a method says otherwise.
+ */
+public final class PartyBacklog extends BacklogInLog {
+
+	/** So many records are dispatched even if none runs, as for the trials of a pause. */
+	static final int MIN_DISPATCHED = 2;
+
+	private final PartyRule rule;
+
+	private final OpenOffsets open;
+
+	private final Deque<ConsumerRecord<byte[], byte[]>> readAhead = new ArrayDeque<>();
+
+	private long readAheadBytes;
+
+	/** It has no record from this offset on. */
+	private long end;
+
+	/** A former owner may have started its records before this offset. */
+	private final long inheritedEnd;
+
+	private boolean isUntried;
+
+	/** Volatile; the tenant of its last dispatched record. */
+	private volatile @Nullable String tenant;
+
+	/** Records that have finished since the last advance. */
+	private int ended;
+
+	/** Records that have finished in about the last second. */
+	private double recentlyEnded;
+
+	/** The number of dispatched records that would keep it busy. */
+	private int wanted = MIN_DISPATCHED;
+
+	/** The {@linkplain OpenOffsets#units space} in the commit that they may take. */
+	private int share = MIN_DISPATCHED;
+
+	private long runningBytes;
+
+	/** Creates the backlog of a party whose records have all been read so far. */
+	PartyBacklog(PartitionRange range, PartyRule rule, long digest, OpenOffsets open) {
+		super(range, digest, open.records().firstKey());
+		this.rule = rule;
+		this.open = open;
+		this.end = Long.MAX_VALUE;
+		this.inheritedEnd = -1;
+		this.tenant = open.records().firstEntry().getValue().tenantOrNull();
+	}
+
+	/** Continues the backlog of a former owner. */
+	PartyBacklog(PartitionRange range, PartyRule rule, DeferredKey stored, OffsetRanges finished, long end) {
+		super(range, stored, end);
+		this.rule = rule;
+		this.open = new OpenOffsets(finished);
+		this.end = end;
+		this.inheritedEnd = Math.max(stored.from() + 1, finished.end());
+		this.isUntried = true;
+	}
+
+	/** Its tenant, or null if it has none or no record was read yet. Thread-safe. */
+	public @Nullable String tenant() {
+		return this.tenant;
+	}
+
+	PartyRule rule() {
+		return this.rule;
+	}
+
+	OpenOffsets open() {
+		return this.open;
+	}
+
+	/** Whether new records of its party belong to it. */
+	boolean isOpenEnded() {
+		return this.end == Long.MAX_VALUE;
+	}
+
+	/** Whether it must still get the record of its party at an offset. */
+	boolean lacks(long offset) {
+		return offset >= cursor() && offset < this.end && !this.open.isFinished(offset)
+				&& !this.open.records().containsKey(offset);
+	}
+
+	/** Whether the record at an offset may be one of its unfinished records. */
+	boolean mayHold(long offset) {
+		return this.open.records().containsKey(offset) || (offset >= firstUndispatched()
+				&& !this.open.isFinished(offset) && (offset < cursor() || offset <= last()));
+	}
+
+	private long firstUndispatched() {
+		return this.readAhead.isEmpty() ? cursor() : this.readAhead.element().offset();
+	}
+
+	/** The memory of its records that do not run. */
+	long bytes() {
+		return Math.max(0, this.open.bytes() - this.runningBytes) + this.readAheadBytes;
+	}
+
+	long readAheadBytes() {
+		return this.readAheadBytes;
+	}
+
+	/** Keeps its next record until that is dispatched. */
+	void keep(ConsumerRecord<byte[], byte[]> record) {
+		int size = RangeMemory.sizeOf(record);
+		this.readAhead.add(record);
+		this.readAheadBytes += RECORD_BYTES + (long) size;
+		this.range.memory().take(size);
+		taken(record.offset());
+	}
+
+	private ConsumerRecord<byte[], byte[]> uncount(ConsumerRecord<byte[], byte[]> record) {
+		int size = RangeMemory.sizeOf(record);
+		this.readAheadBytes -= RECORD_BYTES + (long) size;
+		this.range.memory().release(size);
+		return record;
+	}
+
+	/** The record that may be dispatched now, or null. */
+	@Nullable ConsumerRecord<byte[], byte[]> nextToDispatch() {
+		ConsumerRecord<byte[], byte[]> next = this.readAhead.peek();
+		return (next != null && this.open.records().size() < this.wanted && fitsIntoCommit(next.offset())) ? next
+				: null;
+	}
+
+	private boolean fitsIntoCommit(long offset) {
+		return this.open.records().size() < MIN_DISPATCHED || this.open.units(1, offset) <= this.share;
+	}
+
+	/** Replaces the result of {@link #nextToDispatch} with its state. */
+	void dispatched(Delivery delivery) {
+		this.open.add(delivery);
+		uncount(this.readAhead.remove());
+	}
+
+	/** Forgets the newest records that were read ahead, until so many bytes are left. */
+	void limitReadAhead(long bytes) {
+		while (!this.readAhead.isEmpty() && this.readAheadBytes > bytes) {
+			returned(uncount(this.readAhead.removeLast()).offset());
+		}
+	}
+
+	/**
+	 * Returns the dispatched records to the log that have not begun, except the first.
+	 */
+	void returnUntried(int kept) {
+		int left = kept;
+		boolean hasReturned = false;
+		for (Delivery delivery : this.open.records().values()) {
+			if (isUntried(delivery) && left-- <= 0 && delivery.releaseIfUntried()) {
+				limitReadAhead(0);
+				this.open.remove(delivery);
+				returned(delivery.offset());
+				hasReturned = true;
+			}
+		}
+		if (hasReturned) {
+			this.range.queues().dropEnded();
+		}
+	}
+
+	/** Whether a record would be the same if it were read again. */
+	static boolean isUntried(Delivery delivery) {
+		return !delivery.isBegun() && !delivery.mayHaveCopy() && !delivery.hasRestoreAction()
+				&& !delivery.isWithFormerOwner() && !delivery.isParkedFor(WaitReason.SUSPECT)
+				&& !delivery.isParkedFor(WaitReason.INBOX);
+	}
+
+	/** Notes a dispatched record that is settled. */
+	void settled(Delivery delivery) {
+		if (this.open.remove(delivery)) {
+			boolean isAllRead = this.readAhead.isEmpty() && !hasRecordsInLog();
+			this.open.finish(delivery.offset(), isAllRead ? this.range.ledger().next() : firstUndispatched());
+			this.ended++;
+			this.isUntried = false;
+		}
+	}
+
+	/**
+	 * Works out how many dispatched records would keep it busy: those that wait for a
+	 * later attempt, twice those that run or have just finished, and two more. So the
+	 * number triples while records start, and a party that is held stays at two.
+	 * @param decay the share of the recently finished records that still counts
+	 */
+	int measure(double decay) {
+		int running = 0;
+		int delayed = 0;
+		int paused = 0;
+		this.runningBytes = 0;
+		for (Delivery delivery : this.open.records().values()) {
+			DeliveryState state = delivery.state();
+			if (state == DeliveryState.IN_FLIGHT || state == DeliveryState.COPYING || delivery.awaitsResult()) {
+				running++;
+				this.runningBytes += RECORD_BYTES + (long) delivery.size();
+			}
+			else if (isPausedAfterAttempt(delivery)) {
+				paused++;
+			}
+			else if (delivery.isBegun() || (state != DeliveryState.QUEUED && !isPaused(delivery))) {
+				delayed++;
+			}
+		}
+		this.recentlyEnded *= decay;
+		this.wanted = MIN_DISPATCHED + 2 * (running + (int) this.recentlyEnded) + delayed
+				+ Math.min(paused, MIN_DISPATCHED);
+		return this.wanted;
+	}
+
+	private static boolean isPaused(Delivery delivery) {
+		return delivery.isParkedFor(WaitReason.OUTAGE) || delivery.isParkedFor(WaitReason.PAUSE);
+	}
+
+	private static boolean isPausedAfterAttempt(Delivery delivery) {
+		return delivery.isBegun() && isPaused(delivery);
+	}
+
+	/** The space in the commit that would keep it busy. */
+	int wantedShare() {
+		return this.wanted + 2 * this.open.ranges();
+	}
+
+	/**
+	 * Sets its space in the commit. Records far beyond that or its need return to the
+	 * log.
+	 */
+	void setShare(int units) {
+		this.share = Math.max(MIN_DISPATCHED, units);
+		int records = this.open.records().size();
+		if (records > 4 * MIN_DISPATCHED + 2 * this.wanted
+				|| (records > 4 * MIN_DISPATCHED && this.open.units(0, from()) > 2L * this.share)) {
+			returnUntried(Math.min(this.wanted, this.share) / 2 + 1);
+		}
+	}
+
+	/**
+	 * A crash search must reach its suspect, so it wants all that the commit can list.
+	 */
+	void wantAll() {
+		this.wanted = Short.MAX_VALUE;
+	}
+
+	int share() {
+		return this.share;
+	}
+
+	/** Whether its records run, and further ones wait for their place. */
+	boolean isBusy() {
+		return this.recentlyEnded >= 1 && !this.readAhead.isEmpty();
+	}
+
+	/**
+	 * The waiting records that keep further ones from being dispatched. They must move,
+	 * because they would lose their attempts in the log, or come back before their time.
+	 * @param isOutOfMemory whether its dispatched records have spent its memory
+	 */
+	List<Delivery> blocking(boolean isOutOfMemory, long nowNanos) {
+		boolean isShort = (!this.readAhead.isEmpty() || hasRecordsInLog()) && this.open.records().size() < this.wanted
+				&& (isOutOfMemory || !fitsIntoCommit(firstUndispatched()));
+		List<Delivery> blocking = new ArrayList<>();
+		int paused = 0;
+		for (Delivery delivery : this.open.records().values()) {
+			if (isPausedAfterAttempt(delivery) ? (++paused > MIN_DISPATCHED || isShort)
+					: (isShort && waitsLong(delivery, nowNanos))) {
+				blocking.add(delivery);
+			}
+		}
+		return blocking;
+	}
+
+	private static boolean waitsLong(Delivery delivery, long nowNanos) {
+		long until = delivery.waitsUntil();
+		return delivery.state() == DeliveryState.WAITING && until != Delivery.NOT_KNOWN && !delivery.awaitsResult()
+				&& (delivery.isBegun() || Schedule.isFar(TimeUnit.NANOSECONDS.toMillis(until - nowNanos)));
+	}
+
+	@Override
+	void advance() {
+		Delivery first = first();
+		if (first != null) {
+			this.tenant = first.tenantOrNull();
+			// A record that is held cannot show whether it crashes the process.
+			WaitReason reason = this.isUntried ? first.waitsFor() : null;
+			this.isUntried &= reason == null || reason == WaitReason.SLOT;
+		}
+		long lowest = Math.min((first != null) ? first.offset() : Long.MAX_VALUE, firstUndispatched());
+		advanced(lowest, this.ended, this.readAhead.size());
+		this.open.forgetBefore(from());
+		this.recentlyEnded += this.ended;
+		this.ended = 0;
+	}
+
+	@Override
+	void lowerTo(long offset) {
+		super.lowerTo(offset);
+		this.open.forgetFrom(offset);
+		this.end = isOpenEnded() ? this.end : Math.min(this.end, offset);
+	}
+
+	@Override
+	public @Nullable Delivery first() {
+		Map.Entry<Long, Delivery> first = this.open.records().firstEntry();
+		return (first != null) ? first.getValue() : null;
+	}
+
+	@Override
+	boolean isEmpty() {
+		return this.open.records().isEmpty() && this.readAhead.isEmpty() && !hasRecordsInLog();
+	}
+
+	@Override
+	DeferredKey stored() {
+		return new DeferredKey(digest(), from(), recordsInLog() + this.readAhead.size() + this.open.records().size(),
+				new DeferredKey.Party(this.rule.headers(), this.open.finishedFrom(from()), this.end));
+	}
+
+	@Override
+	boolean isInherited(long offset) {
+		return offset < this.inheritedEnd && this.open.records().containsKey(offset);
+	}
+
+	@Override
+	boolean isUntried() {
+		return this.isUntried;
+	}
+
+	@Override
+	Iterable<Delivery> inMemory() {
+		return this.open.records().values();
+	}
+
+}

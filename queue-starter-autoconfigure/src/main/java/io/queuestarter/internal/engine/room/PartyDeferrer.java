@@ -1,0 +1,46 @@
+package io.queuestarter.internal.engine.room;
+
+import java.util.function.BooleanSupplier;
+
+import io.queuestarter.internal.engine.deferred.DeferredParties;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
+
+/**
+ * Makes room in a side partition with {@link DeferredParties}. It defers the largest
+ * backlogs, and moves the retries that hold these up. Records are dropped only if no
+ * further party can be deferred. <em>Consumer thread only.</em>
+ *
+ * @param mayDefer whether a record's headers tell what it waits for, and are certainly
+ * the same when it is read again
+ */
+record PartyDeferrer(SidePartition side, BooleanSupplier mayDefer) implements BacklogStrategy {
+
+	@Override
+	public boolean makeRoom(PartitionRange range, long nowNanos) {
+		DeferredParties parties = (DeferredParties) range.backlogs();
+		boolean isMoving = false;
+		// The copy of a suspect would not be a suspect.
+		if (!range.suspects().exist()) {
+			if (this.mayDefer.getAsBoolean() && parties.deferWhile(() -> needsRoom(range))) {
+				return true;
+			}
+			for (Delivery delivery : parties.blocking(nowNanos)) {
+				isMoving |= this.side.moveIfPossible(delivery, nowNanos);
+			}
+		}
+		return this.side.makeRoom(range, nowNanos) || isMoving;
+	}
+
+	private static boolean needsRoom(PartitionRange range) {
+		return RefetchSelector.wouldDroppingHelp(range, true) || range.window().isNearlyFull()
+				|| range.dropped().savedEntries() > 0;
+	}
+
+	@Override
+	public void dropIfBehindDropped(Delivery delivery) {
+		this.side.dropIfBehindDropped(delivery);
+	}
+
+}

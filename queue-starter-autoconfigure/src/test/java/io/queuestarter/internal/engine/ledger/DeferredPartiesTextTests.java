@@ -1,0 +1,89 @@
+package io.queuestarter.internal.engine.ledger;
+
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+
+import org.junit.jupiter.api.Test;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * The commit metadata that names deferred tenants and lanes.
+ */
+class DeferredPartiesTextTests {
+
+	private static final long WATERMARK = 1_000;
+
+	private static final long FRONT = 2_000_000;
+
+	@Test
+	void storedTextKeepsItsMeaning() {
+		OffsetRanges.Builder dense = new OffsetRanges.Builder();
+		LongStream.range(0, 40).forEach((number) -> dense.add(5_001 + 2 * number, 5_001 + 2 * number));
+		AckedSet set = progress(List.of(
+				new DeferredKey(-7, WATERMARK, 50_000,
+						new DeferredKey.Party(List.of("kunde-ä"), OffsetRanges.EMPTY.missing(1_010, 1_900), 4_000)),
+				new DeferredKey(8, 5_000, 3,
+						new DeferredKey.Party(List.of("lane", "tenant"), dense.build(), Long.MAX_VALUE)),
+				new DeferredKey(9, 6_000, 0,
+						new DeferredKey.Party(List.of("lane", "tenant"), OffsetRanges.EMPTY, Long.MAX_VALUE))));
+		String text = "qs7bcKvgtpiBepiBegP_________-QDQhgMLAQhrdW5kZS3DpLgXCvoGAAAAAAAAAAigHwNVAgRsYW5lBnRlbmFudAFVVVVVVVVVVVVVAAAAAAAAAAmIJwAA";
+
+		assertThat(encode(set, AckedSetCodec.MAX_LENGTH).text()).isEqualTo(text);
+		assertThat(AckedSetCodec.decode(WATERMARK, text)).contains(set);
+		assertThat(AckedSetCodec.decode(WATERMARK, text.replace("qs7", "qs5"))).isEmpty();
+	}
+
+	@Test
+	void textThatDoesNotFitCallsNoUnfinishedRecordFinished() {
+		int truncated = 0;
+		for (int seed = 0; seed < 200; seed++) {
+			SplittableRandom random = new SplittableRandom(seed);
+			AckedSet set = progress(
+					IntStream.range(0, 1 + random.nextInt(40)).mapToObj((digest) -> draw(digest, random)).toList());
+			int limit = List.of(64, 512, 1024, 4096).get(seed % 4);
+			AckedSetCodec.Encoded encoded = encode(set, limit);
+			AckedSet read = AckedSetCodec.decode(WATERMARK, encoded.text()).orElseThrow();
+
+			assertThat(encoded.text().length()).isLessThanOrEqualTo(limit);
+			assertThat(read.equals(set)).as("seed %d", seed).isEqualTo(!encoded.truncated());
+			for (DeferredKey key : set.deferred()) {
+				assertThat(LongStream.range(key.from(), key.from() + 500)
+					.filter((offset) -> key.covers(offset) && read.settled().contains(offset)
+							&& !read.covers(key.digest(), offset)))
+					.as("seed %d", seed)
+					.isEmpty();
+			}
+			truncated += encoded.truncated() ? 1 : 0;
+		}
+		assertThat(truncated).isBetween(50, 180);
+	}
+
+	private static DeferredKey draw(int digest, SplittableRandom random) {
+		long from = (digest == 0) ? WATERMARK : WATERMARK + random.nextInt(100_000);
+		OffsetRanges.Builder finished = new OffsetRanges.Builder();
+		int spread = random.nextBoolean() ? 3 : 300;
+		long position = from;
+		for (int left = random.nextInt(random.nextInt(10) == 0 ? 3_000 : 20); left > 0; left--) {
+			long first = position + 1 + random.nextInt(spread);
+			position = first + 1 + random.nextInt(spread);
+			finished.add(first, position - 1);
+		}
+		return new DeferredKey(digest, from, random.nextInt(1_000_000),
+				new DeferredKey.Party(List.of("tenant" + random.nextInt(2)), finished.build(),
+						random.nextBoolean() ? FRONT : Long.MAX_VALUE));
+	}
+
+	private static AckedSet progress(List<DeferredKey> parties) {
+		return new AckedSet(OffsetRanges.EMPTY.missing(WATERMARK, FRONT), FRONT, List.of(), parties);
+	}
+
+	private static AckedSetCodec.Encoded encode(AckedSet set, int limit) {
+		AckedSetCodec codec = new AckedSetCodec();
+		codec.limitTo(limit);
+		return codec.encode(WATERMARK, set, PartitionStamp.NONE, CrashMark.NONE, CopyMark.NONE);
+	}
+
+}

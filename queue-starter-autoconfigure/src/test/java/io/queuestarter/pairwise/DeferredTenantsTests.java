@@ -1,0 +1,221 @@
+package io.queuestarter.pairwise;
+
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+
+import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.internal.engine.ledger.DeferredKey;
+import io.queuestarter.testkit.Cases;
+import io.queuestarter.testkit.Effort;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * The backlog of a stuck tenant or lane waits in the log of the side partition, and stops
+ * no other.
+ */
+@Tag("slow")
+@Tag("simulation")
+@ExtendWith(Quiet.class)
+class DeferredTenantsTests {
+
+	private static final int BACKLOG = Effort.of(6_000, 200_000);
+
+	private World world;
+
+	@Test
+	void slowTenantRunsAtItsOwnPaceBehindOneThatIsDown() {
+		start(setup());
+		this.world.down.add("down");
+		send(5, 0, (number) -> "up");
+		send(BACKLOG, 0, (number) -> "down");
+		this.world.run(5_000);
+		List<Trip> slow = send(BACKLOG, 2_000, (number) -> "slow");
+		assertThat(millisToProcess(send(50, 0, (number) -> "up" + number))).isLessThan(2_000 + BACKLOG / 5);
+		this.world.run(5_000);
+		long before = finished(slow);
+		this.world.run(10_000);
+
+		// 250 slots and calls of two seconds allow 1,250, less the reserve.
+		assertThat(finished(slow) - before).isGreaterThan(1_000);
+		assertThat(deferred()).hasSizeGreaterThanOrEqualTo(2);
+		assertThat(inMemory()).isLessThan(1_000);
+		recover();
+		assertThat(Ledgers.repeats(this.world)).isZero();
+		assertThat(deferred()).isEmpty();
+	}
+
+	@Test
+	void slowLaneLeavesTheWindowOfTheSidePartition() {
+		start(small(new Setup().withLanes().with("lanes.named.test.dispatch.max-in-flight", 5)));
+		this.world.send(BACKLOG, (trip, number) -> {
+			trip.lane = "test";
+			trip.millis = 1_000;
+		});
+		assertThat(millisToProcess(send(50, 0, (number) -> "up"))).isLessThan(5_000 + BACKLOG / 5);
+		this.world.run(5_000);
+
+		assertThat(deferred()).hasSize(1);
+		assertThat(inMemory()).isLessThan(200);
+		recover();
+		assertThat(Ledgers.repeats(this.world)).isZero();
+	}
+
+	@ParameterizedTest
+	@Cases(value = { "50, 4096", "5, 1024" }, variants = { "5, 4096", "2, 512" })
+	void deploymentsRepeatNothing(int tenants, int metadataLimit) {
+		startSlowTenants(tenants, metadataLimit);
+		for (int round = 0; round < 3; round++) {
+			this.world.deploy(setup());
+			this.world.run(4_000);
+			assertThat(deferred()).isNotEmpty();
+			assertThat(millisToProcess(send(5, 0, (number) -> "up"))).isLessThan(2_000);
+		}
+		recover();
+		assertThat(Ledgers.repeats(this.world)).isZero();
+	}
+
+	@ParameterizedTest
+	@Cases(value = "50, 4096", variants = { "5, 1024", "2, 512" })
+	void killsRepeatOnlyWhatHasJustRun(int tenants, int metadataLimit) {
+		startSlowTenants(tenants, metadataLimit);
+		for (int round = 0; round < 2; round++) {
+			this.world.kill(this.world.instances.get(0));
+			this.world.run(12_000);
+		}
+		recover();
+		assertThat(Ledgers.repeats(this.world)).isLessThan(2 * 250);
+	}
+
+	@ParameterizedTest
+	@Cases(value = "provider", variants = "none")
+	void backlogsKeepTheirHeaderIfADeploymentChangesIt(String header) {
+		startSlowTenants(5, 4096);
+		this.world
+			.deploy(small(header.equals("none") ? new Setup() : new Setup().with("dispatch.tenant-header", header)));
+		this.world.send(BACKLOG / 2, (trip, number) -> {
+			trip.tenant = "slow" + number % 5;
+			trip.provider = "visa";
+			trip.millis = 1_000;
+		});
+		this.world.run(6_000);
+		assertThat(deferred()).filteredOn((key) -> key.party().headers().equals(List.of("tenant"))).isNotEmpty();
+		this.world.deploy(setup());
+		send(BACKLOG / 2, 1_000, (number) -> "slow" + number % 5);
+		this.world.run(6_000);
+		this.world.deploy(setup());
+		recover();
+		assertThat(Ledgers.repeats(this.world)).isZero();
+	}
+
+	@Test
+	void orderedQueueFinishesWhatAFormerOwnerHasDeferred() {
+		startSlowTenants(5, 4096);
+		this.world.deploy(setup().with("ordering", "key"));
+		recover();
+		assertThat(Ledgers.repeats(this.world)).isZero();
+	}
+
+	@Test
+	void retriesDoNotHoldUpTheBacklogOfTheirTenant() {
+		start(setup());
+		List<Trip> all = send(BACKLOG, 200, (number) -> "slow");
+		List<Trip> delayed = IntStream.range(0, BACKLOG / 3).mapToObj((third) -> all.get(3 * third)).toList();
+		delayed.forEach((trip) -> {
+			trip.retryAfter = 50_000;
+			trip.retries = 1;
+		});
+
+		assertThat(millisToProcess(all.stream().filter((trip) -> trip.retries == 0).toList()))
+			.isLessThan(5_000 + 2 * BACKLOG);
+		recover();
+		assertThat(delayed)
+			.allMatch((trip) -> trip.starts.size() == 2 && trip.starts.get(1) - trip.starts.get(0) >= 50_000);
+		assertThat(Ledgers.repeats(this.world)).isZero();
+	}
+
+	@Test
+	void recordThatKillsTheProcessIsFoundInABacklog() {
+		List<Trip> all = startSlowTenants(2, 4096);
+		Trip deadly = all.get(BACKLOG / 2);
+		deadly.isDeadly = true;
+		all.get(BACKLOG / 2 - 2).isPoison = true;
+		all.forEach((trip) -> trip.millis = 20);
+		this.world.finish(10 * Shop.MINUTE);
+
+		assertThat(deadly.letter).isNotNull();
+		assertThat(this.world.trips).filteredOn((trip) -> trip.letter != null).hasSize(2);
+		assertThat(this.world.crashes).isLessThan(12);
+	}
+
+	private List<Trip> startSlowTenants(int tenants, int metadataLimit) {
+		this.world = setup().start();
+		this.world.kafka.metadataLimit = metadataLimit;
+		settle();
+		List<Trip> slow = send(2 * BACKLOG, 0, (number) -> "slow" + number % tenants);
+		SplittableRandom random = new SplittableRandom(tenants);
+		slow.forEach((trip) -> trip.millis = 200 + random.nextInt(3_000));
+		this.world.run(8_000 + BACKLOG / 5);
+		assertThat(deferred()).isNotEmpty();
+		return slow;
+	}
+
+	private static Setup setup() {
+		return small(new Setup().with("dispatch.tenant-header", "tenant"));
+	}
+
+	/** The short backlogs must not fit into the window either. */
+	private static Setup small(Setup setup) {
+		return (BACKLOG < 100_000) ? setup.with("ledger.capacity", 2_000) : setup;
+	}
+
+	private void start(Setup setup) {
+		this.world = setup.start();
+		settle();
+	}
+
+	private void settle() {
+		this.world.isWatched = false;
+		this.world.run(5_000);
+		this.world.step = 50;
+	}
+
+	private List<Trip> send(int count, long millis, IntFunction<String> tenants) {
+		return this.world.send(count, (trip, number) -> {
+			trip.tenant = tenants.apply(number);
+			trip.millis = millis;
+		});
+	}
+
+	private long millisToProcess(List<Trip> trips) {
+		long start = this.world.millis();
+		this.world.runUntil(10 * Shop.MINUTE, () -> trips.stream().allMatch(Trip::isFinished));
+		return this.world.millis() - start;
+	}
+
+	private static long finished(List<Trip> trips) {
+		return trips.stream().filter(Trip::isFinished).count();
+	}
+
+	private int inMemory() {
+		return this.world.instances.get(0).queue.partitions().stream().mapToInt(PartitionView::outstanding).sum();
+	}
+
+	private List<DeferredKey> deferred() {
+		return Ledgers.deferred(this.world, World.SIDE);
+	}
+
+	private void recover() {
+		this.world.down.clear();
+		this.world.trips.forEach((trip) -> trip.millis = Math.min(trip.millis, 20));
+		this.world.finish(10 * Shop.MINUTE);
+	}
+
+}
