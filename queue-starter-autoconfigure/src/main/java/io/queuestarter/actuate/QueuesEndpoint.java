@@ -27,6 +27,7 @@ import io.queuestarter.internal.actuate.command.GroupCommands;
 import io.queuestarter.internal.actuate.command.KeyActions;
 import io.queuestarter.internal.actuate.command.QueueAudit;
 import io.queuestarter.internal.actuate.command.QueueCommands;
+import io.queuestarter.internal.actuate.command.TenantActions;
 import io.queuestarter.internal.actuate.content.ContentView;
 import io.queuestarter.internal.actuate.content.GroupContents;
 import io.queuestarter.internal.actuate.content.TenantNames;
@@ -78,6 +79,8 @@ public class QueuesEndpoint {
 
 	private final KeyActions keyActions;
 
+	private final TenantActions tenantActions;
+
 	private final RecordLookup lookup;
 
 	private final TenantNames tenantNames = new TenantNames();
@@ -109,6 +112,7 @@ public class QueuesEndpoint {
 		this.commands = new QueueCommands(audit, new GroupCommands(reports));
 		this.access = access;
 		this.keyActions = new KeyActions(audit, reports, browser);
+		this.tenantActions = new TenantActions(audit, reports);
 		this.lookup = browser.records();
 	}
 
@@ -213,32 +217,38 @@ public class QueuesEndpoint {
 	 * @param action {@code pause}, {@code resume}, {@code retry}, {@code dead-letter} or
 	 * {@code skip}; {@code retry-all} or {@code end-search}; or {@code skip-key},
 	 * {@code dead-letter-key}, {@code skip-failing-keys},
-	 * {@code dead-letter-failing-keys} or {@code cancel-key}
+	 * {@code dead-letter-failing-keys} or {@code cancel-key}; or {@code skip-tenant},
+	 * {@code dead-letter-tenant} or {@code cancel-tenant}
 	 * @param target the lane or partition to pause or resume, or the record to retry,
 	 * dead-letter or skip, or the first record of a key; none for the whole queue
 	 * @param duration after this time a pause ends by itself, such as {@code 15m}
 	 * @param reason reason for the audit trail; required except for {@code resume} and
 	 * plans
 	 * @param securityContext the user
-	 * @param planId id of the plan that an action on a key executes
+	 * @param planId id of the plan that an action on a key or tenant executes
+	 * @param tenant the tenant to pause, resume, skip or dead-letter, in place of a
+	 * target; empty for the records without a tenant
 	 * @return the queue, or a problem
 	 */
 	@WriteOperation
 	public WebEndpointResponse<?> act(@Selector String id, @Nullable String action, @Nullable String target,
 			@Nullable String duration, @Nullable String reason, @Nullable SecurityContext securityContext,
-			@Nullable String planId) {
+			@Nullable String planId, @Nullable String tenant) {
 
 		Queue queue = Problem.requireQueue(id, this.queues);
 		QueueCommands.Request request = new QueueCommands.Request(target, duration, reason,
 				DeadLetterActions.nameOf(securityContext));
 
+		if (tenant != null || (action != null && TenantActions.NAMES.contains(action))) {
+			return withDetail(queue, this.tenantActions.execute(queue, action, tenant, planId, request));
+		}
 		if (action != null && KeyActions.NAMES.contains(action)) {
 			return withDetail(queue, this.keyActions.execute(queue, action, planId, request,
 					this.access.contents(queue, securityContext, MAX_CONTENT_LENGTH)));
 		}
 		if (StringUtils.hasText(planId)) {
 			throw new InvalidParameterException("planId", planId,
-					List.of("omit it unless the action skips or dead-letters keys"));
+					List.of("omit it unless the action skips or dead-letters keys or a tenant"));
 		}
 		return withDetail(queue, this.commands.execute(queue, action, request));
 	}
@@ -257,16 +267,19 @@ public class QueuesEndpoint {
 	 * @param duration after this time the change ends by itself, such as {@code 1h}
 	 * @param reason reason for the audit trail; required for a new value
 	 * @param securityContext the user
+	 * @param tenant the tenant whose rate changes, in place of a target
 	 * @return the queue, or a problem
 	 */
 	@WriteOperation
 	public WebEndpointResponse<?> limit(@Selector String id, @Selector String setting, @Nullable String value,
 			@Nullable String target, @Nullable String duration, @Nullable String reason,
-			@Nullable SecurityContext securityContext) {
+			@Nullable SecurityContext securityContext, @Nullable String tenant) {
 		Queue queue = Problem.requireQueue(id, this.queues);
 		QueueCommands.checkFreshFirst(queue, setting);
-		CommandResult result = this.commands.changeLimit(queue, setting, value,
-				new QueueCommands.Request(target, duration, reason, DeadLetterActions.nameOf(securityContext)));
+		QueueCommands.Request request = new QueueCommands.Request(target, duration, reason,
+				DeadLetterActions.nameOf(securityContext));
+		CommandResult result = (tenant != null) ? this.tenantActions.changeRate(queue, setting, tenant, value, request)
+				: this.commands.changeLimit(queue, setting, value, request);
 		return new WebEndpointResponse<>(detail(queue, null, result));
 	}
 

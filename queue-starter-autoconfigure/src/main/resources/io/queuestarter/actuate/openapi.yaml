@@ -56,7 +56,7 @@ paths:
       requestBody: { required: true, content: { application/json: { schema: { $ref: '#/components/schemas/CommandRequest' } } } }
       responses:
         '200': { description: "The queue, whose `command` has the result", content: { application/json: { schema: { $ref: '#/components/schemas/QueueDetail' } } } }
-        '202': { description: "The command is stored, but the instance that has the record or key has not finished it", content: { application/json: { schema: { $ref: '#/components/schemas/QueueDetail' } } } }
+        '202': { description: "The command is stored, but the instance that has the record, key or tenant has not finished it", content: { application/json: { schema: { $ref: '#/components/schemas/QueueDetail' } } } }
         '401': { $ref: '#/components/responses/Denied' }
         '403': { $ref: '#/components/responses/Denied' }
         default: { $ref: '#/components/responses/Problem' }
@@ -299,11 +299,12 @@ components:
       required: [action]
       additionalProperties: false
       properties:
-        action: { type: string, enum: [pause, resume, retry, dead-letter, skip, retry-all, end-search, skip-key, dead-letter-key, skip-failing-keys, dead-letter-failing-keys, cancel-key], description: "`retry`, `dead-letter` and `skip` act on one record. `skip-key`, `dead-letter-key` and the two actions on all failing keys only return a plan, unless `planId` is set" }
+        action: { type: string, enum: [pause, resume, retry, dead-letter, skip, retry-all, end-search, skip-key, dead-letter-key, skip-failing-keys, dead-letter-failing-keys, cancel-key, skip-tenant, dead-letter-tenant, cancel-tenant], description: "`retry`, `dead-letter` and `skip` act on one record. `skip-key`, `dead-letter-key`, `skip-tenant`, `dead-letter-tenant` and the two actions on all failing keys only return a plan, unless `planId` is set" }
         target: { type: string, description: "The lane or partition to pause or resume, a record such as `trips-0@1042`, the first unfinished record of a key, or the action to cancel. Omit it for the whole queue" }
         duration: { type: string, description: "Time after which a pause ends by itself, such as `15m`" }
         reason: { type: string, maxLength: 300, description: "For the audit trail; required except for `resume` and plans" }
-        planId: { type: string, description: "The plan that an action on keys executes. It replaces the target" }
+        planId: { type: string, description: "The plan that an action on keys or on a tenant executes. It replaces the target and the tenant" }
+        tenant: { type: string, description: "The tenant to pause, resume, skip or dead-letter, or whose action to cancel, in place of a target. An empty text names the records without a tenant" }
     LimitRequest:
       description: A new limit
       type: object
@@ -312,6 +313,7 @@ components:
       properties:
         value: { type: string, description: "The new value, such as `50` or `30s`; or `configured` to end the change" }
         target: { type: string, description: A lane. Omit it for the whole queue }
+        tenant: { type: string, description: "The tenant whose `rate` changes, in place of a target. An empty text names the records without a tenant" }
         duration: { type: string, description: "Time after which the change ends by itself, such as `1h`" }
         reason: { type: string, maxLength: 300, description: "For the audit trail; required for a new value" }
     LetterRequest:
@@ -704,9 +706,9 @@ components:
       properties:
         carriedOut: { type: boolean, x-right: write, description: Whether each instance that it concerns has confirmed it }
         detail: { type: string, x-right: write, description: A sentence for the operator that explains the result }
-        plan: { anyOf: [{ $ref: '#/components/schemas/KeyPlan' }, { type: 'null' }], x-right: write, description: "What an action on keys would do or does, or null for any other command" }
+        plan: { anyOf: [{ $ref: '#/components/schemas/KeyPlan' }, { type: 'null' }], x-right: write, description: "What an action on keys or on a tenant would do or does, or null for any other command" }
     KeyPlan:
-      description: "The records that an action on keys covers. In a plan for all failing keys, the fields that describe one key are null"
+      description: "The records that an action on keys or on a tenant covers. In a plan for all failing keys or for a tenant, the fields that describe one key are null"
       x-java: KeyPlan
       type: object
       required: [partition, key, keyEncoding, lane, firstOffset, lastOffset, keys, records, estimated, planId, expiresAt]
@@ -717,7 +719,7 @@ components:
         lane: { type: [string, 'null'], x-right: write, description: "Lane of the records" }
         firstOffset: { type: [integer, 'null'], format: int64, x-right: write, description: "Offset of the first record" }
         lastOffset: { type: [integer, 'null'], format: int64, x-right: write, description: "Offset up to which the key's records are covered; later ones run" }
-        keys: { type: integer, x-right: write, description: "Number of keys" }
+        keys: { type: integer, x-right: write, description: "Number of keys; 0 in a plan for a tenant" }
         records: { type: integer, format: int64, x-right: write, description: "Number of unfinished records among them" }
         estimated: { type: boolean, x-right: write, description: "Whether that number may be wrong" }
         planId: { type: string, x-right: write, description: "Id with which the same action executes the plan" }
@@ -1211,7 +1213,7 @@ components:
       description: What a command does
       x-java: Command.Action
       type: string
-      examples: [PAUSE, RETRY, DEAD_LETTER, SKIP, LIMIT, GIVE_UP, PAUSE_JOB, RESUME_JOB, CANCEL_JOB, END_SEARCH, RETRY_ALL, SKIP_KEY, DEAD_LETTER_KEY]
+      examples: [PAUSE, RETRY, DEAD_LETTER, SKIP, LIMIT, GIVE_UP, PAUSE_JOB, RESUME_JOB, CANCEL_JOB, END_SEARCH, RETRY_ALL, SKIP_KEY, DEAD_LETTER_KEY, PAUSE_TENANT, LIMIT_TENANT, END_TENANT, TENANT_PROGRESS]
     TenantState:
       description: "What the records of a tenant do. If several states apply, the first counts"
       x-java: TenantState

@@ -141,6 +141,11 @@ class AccessWalkTests {
 		Stream.of("skip-failing-keys", "dead-letter-failing-keys", "retry-all", "end-search", "pause", "resume")
 			.forEach((action) -> changes.add(command(action)));
 		changes.add(post(QUEUE + "/rate", "value", "5", "reason", "INC-7"));
+		Stream.of("pause", "resume", "dead-letter-tenant")
+			.forEach((action) -> changes.add(command(action, "tenant", "")));
+		changes.add(post(QUEUE + "/rate", "value", "30/m", "tenant", CARD, "reason", "INC-7"));
+		changes.add(command("skip-tenant", "planId", planId("action", "skip-tenant", "tenant", CARD)));
+		changes.add(command("cancel-tenant", "tenant", CARD));
 		return changes;
 	}
 
@@ -151,6 +156,7 @@ class AccessWalkTests {
 			.forEach((endpoint) -> builder.with("management.endpoint." + endpoint + ".access", "unrestricted"));
 		builder.prepare((context) -> context.registerBean(Roles.class, () -> named))
 			.with("topic", this.topic)
+			.with("kafka-queue.listeners.cards.dispatch.tenant-header", "card")
 			.with("refunds", this.refunds)
 			.with("management.endpoints.web.exposure.include", "*")
 			.with("management.endpoints.jmx.exposure.include", "queues,queuedlq,queuejobs")
@@ -192,6 +198,8 @@ class AccessWalkTests {
 		IntStream.range(0, 4).forEach((key) -> send(this.refunds, key));
 		DeadLetter.await(this.refunds, 4);
 		QueueApp.eventually().until(() -> jmx("queues", "detail").at("/summary/retryWaiting").asInt() == 6);
+		// A console sends an empty text for a missing tenant.
+		assertThat(jmx("queues", "act", "action", "skip-tenant", "tenant", "").get("status").asInt()).isEqualTo(400);
 		cards().holdsLetters = true;
 		JsonNode started = jmx("queuedlq", "act", "action", "merge", "offsets", "0@0", "dryRun", "false");
 		this.job = "queuejobs/" + started.at("/job/id").asString();
@@ -300,8 +308,9 @@ class AccessWalkTests {
 	/** All that a change could touch. */
 	private List<Object> state() {
 		Commands commands = QueueControl.of(this.app.queue("cards")).commands();
-		List<Object> state = new ArrayList<>(List.of(cards().audited.get(), cards().calls.get(),
-				Broker.records(this.refunds + "-dlq").size(), commands.pauses(), commands.limits()));
+		List<Object> state = new ArrayList<>(
+				List.of(cards().audited.get(), cards().calls.get(), Broker.records(this.refunds + "-dlq").size(),
+						commands.pauses(), commands.limits(), commands.ofTenants()));
 		jmx("queuejobs", "list").get("jobs").forEach((each) -> state.add(each.get("id") + " " + each.get("status")));
 		return state;
 	}

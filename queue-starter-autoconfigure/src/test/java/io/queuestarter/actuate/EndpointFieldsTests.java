@@ -35,6 +35,7 @@ import io.queuestarter.internal.actuate.command.GroupCommands;
 import io.queuestarter.internal.actuate.command.KeyActions;
 import io.queuestarter.internal.actuate.command.QueueAudit;
 import io.queuestarter.internal.actuate.command.QueueCommands;
+import io.queuestarter.internal.actuate.command.TenantActions;
 import io.queuestarter.internal.actuate.content.ContentView;
 import io.queuestarter.internal.actuate.content.Excerpt;
 import io.queuestarter.internal.actuate.content.GroupContents;
@@ -62,7 +63,7 @@ class EndpointFieldsTests {
 	private static final List<Class<?>> NEVER_ANSWERED = List.of(ContentView.class, Excerpt.class, GroupCommands.class,
 			GroupContents.class, JobFilterMask.class, KeyActions.class, LastPage.class, LetterRenderer.class,
 			PayloadAccess.class, QueueAudit.class, QueueCommands.class, QueueCommands.Request.class,
-			RequestPathFilter.class, SearchProgress.class, ShownRecord.class);
+			RequestPathFilter.class, SearchProgress.class, ShownRecord.class, TenantActions.class);
 
 	private final OpenApi api = new OpenApi();
 

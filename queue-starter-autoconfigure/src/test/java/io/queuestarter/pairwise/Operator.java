@@ -13,6 +13,7 @@ import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.control.commands.KeyCommand;
 import io.queuestarter.internal.control.commands.LiveSetting;
 import io.queuestarter.internal.control.commands.RetryAll;
+import io.queuestarter.internal.control.commands.TenantCommand;
 import io.queuestarter.internal.engine.admission.KeyOutcome;
 
 /**
@@ -52,6 +53,29 @@ final class Operator {
 	/** Pauses a lane, a partition, or with an empty name the queue. */
 	void pause(String target) {
 		give(new Command(Command.Action.PAUSE, target, this.world.now(), null, "operator", "test"));
+	}
+
+	void pauseTenant(String tenant) {
+		give(new TenantCommand(Command.Action.PAUSE_TENANT, TenantCommand.nameOf(tenant), "").command(this.world.now(),
+				null, "operator", "test"));
+	}
+
+	void resumeTenant(String tenant) {
+		resume(pauseOf(tenant));
+	}
+
+	private static String pauseOf(String tenant) {
+		return TenantCommand.target(Command.Action.PAUSE_TENANT, TenantCommand.nameOf(tenant));
+	}
+
+	private static boolean isPause(Command command) {
+		return command.action() == Command.Action.PAUSE || command.action() == Command.Action.PAUSE_TENANT;
+	}
+
+	/** Notes the pauses and rates of tenants that requests to an instance have stored. */
+	void noteTenantCommands(Instance receiver) {
+		this.inForce.values().removeIf((command) -> TenantCommand.of(command) != null);
+		receiver.commands.ofTenants().forEach((command) -> this.inForce.put(command.target(), command));
 	}
 
 	void limit(LiveSetting setting, Object value) {
@@ -103,9 +127,12 @@ final class Operator {
 			this.world.run(200);
 			receiver.clock.onSleep = waiting;
 		};
-		T answer = request.get();
-		receiver.clock.onSleep = usual;
-		return answer;
+		try {
+			return request.get();
+		}
+		finally {
+			receiver.clock.onSleep = usual;
+		}
 	}
 
 	void retryAll() {
@@ -115,7 +142,7 @@ final class Operator {
 
 	void give(Command command) {
 		tell((receiver) -> receiver.commands.give(command));
-		if (command.action() == Command.Action.PAUSE || command.action() == Command.Action.LIMIT) {
+		if (isPause(command) || command.action() == Command.Action.LIMIT) {
 			this.inForce.put(command.target(), command);
 		}
 	}
@@ -139,7 +166,7 @@ final class Operator {
 	/** Ends a pause or limit. */
 	void resume(String target) {
 		Command ended = this.inForce.remove(target);
-		if (ended != null && ended.action() == Command.Action.PAUSE) {
+		if (ended != null && isPause(ended)) {
 			this.resumed = this.world.millis() + (this.isHeardAtOnce ? 0 : LEARN_MILLIS);
 		}
 		tell((receiver) -> receiver.commands.end(target));
@@ -173,14 +200,15 @@ final class Operator {
 
 	/** The latest time at which an instance may have followed any pause. */
 	long lastPaused() {
-		return inForce().anyMatch((command) -> command.action() == Command.Action.PAUSE) ? this.world.millis()
-				: this.resumed;
+		return inForce().anyMatch(Operator::isPause) ? this.world.millis() : this.resumed;
 	}
 
 	boolean hasPaused(Trip trip) {
-		return !this.inForce.isEmpty() && inForce().map(Command::target)
-			.anyMatch((target) -> target.isEmpty() || target.equals(trip.lane)
-					|| target.equals(trip.source().toString()));
+		return !this.inForce.isEmpty()
+				&& inForce().map(Command::target)
+					.anyMatch((target) -> target.isEmpty() || target.equals(trip.lane)
+							|| target.equals(trip.source().toString())
+							|| (target.startsWith("/tenant/") && target.equals(pauseOf(trip.tenant))));
 	}
 
 	/** The value of a live limit of the whole queue, or null. */

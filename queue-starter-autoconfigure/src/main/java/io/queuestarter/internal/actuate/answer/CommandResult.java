@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param carriedOut whether each instance that it concerns has confirmed it
  * @param detail a sentence for the operator that explains the result
- * @param plan what an action on a key would do or does, or {@code null} for any other
- * command
+ * @param plan what an action on keys or on a tenant would do or does, or {@code null} for
+ * any other command
  */
 public record CommandResult(boolean carriedOut, String detail, @Nullable KeyPlan plan) {
 

@@ -5,8 +5,8 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records that an action on keys covers. In a plan for all failing keys, the
- * components that describe one key are {@code null}.
+ * The records that an action on keys or on a tenant covers. In a plan for all failing
+ * keys or for a tenant, the components that describe one key are {@code null}.
  *
  * @param partition name of the source partition
  * @param key the whole key, hidden and masked as usual; {@code null} for the records

@@ -102,7 +102,7 @@ record FailingKeyActions(QueueAudit audit, Reports reports) {
 		return new WebEndpointResponse<>(new CommandResult(false, ONLY_A_PLAN, describe(id)));
 	}
 
-	private static KeyPlan describe(PlanId id) {
+	static KeyPlan describe(PlanId id) {
 		return new KeyPlan(null, null, null, null, null, null,
 				ValueParser.tryParse(id.parameters().getOrDefault("keys", ""), Integer.class).orElse(0),
 				ValueParser.tryParse(id.parameters().getOrDefault("records", ""), Long.class).orElse(0L), true,

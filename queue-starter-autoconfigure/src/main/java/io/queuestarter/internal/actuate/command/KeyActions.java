@@ -99,7 +99,7 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 				: plan(queue, name, request.targetOrEmpty(), contents);
 	}
 
-	private static KeyOutcome outcomeOf(String name) {
+	static KeyOutcome outcomeOf(String name) {
 		return name.startsWith(KeyOutcome.SKIP.id()) ? KeyOutcome.SKIP : KeyOutcome.DEAD_LETTER;
 	}
 

@@ -30,6 +30,9 @@ import io.queuestarter.internal.control.jobs.model.JobView;
  * {@code QUEUE_SKIPPED}.</li>
  * <li>Commands for a key: {@code QUEUE_KEY_SKIPPED}, {@code QUEUE_KEY_DEAD_LETTERED} and
  * {@code QUEUE_KEY_CANCELLED}.</li>
+ * <li>Commands for a tenant: {@code QUEUE_TENANT_}, followed by {@code PAUSED}, {@code
+ * RESUMED}, {@code LIMIT_SET}, {@code LIMIT_RESET}, {@code SKIPPED}, {@code
+ * DEAD_LETTERED} or {@code CANCELLED}.</li>
  * </ul>
  *
  * @param publisher publishes the events
@@ -72,6 +75,15 @@ public record QueueAudit(ApplicationEventPublisher publisher) implements JobList
 			@Nullable String duration) {
 		publish(type, by, dataOf("queue", queue, "target", target.isEmpty() ? null : target, "reason", reason,
 				"duration", duration));
+	}
+
+	/**
+	 * Has the tenant, because the operator has typed it, and the event is void without.
+	 */
+	void publishTenantCommand(String type, String queue, String tenant, @Nullable String rate, @Nullable Long records,
+			QueueCommands.Request request) {
+		publish(type, request.by(), dataOf("queue", queue, "tenant", Text.oneLine(tenant), "value", rate, "records",
+				records, "reason", request.reason(), "duration", request.duration()));
 	}
 
 	/** Leaves out the key, because audit events have other readers than payloads. */

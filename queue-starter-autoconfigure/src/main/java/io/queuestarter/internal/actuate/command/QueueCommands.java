@@ -56,13 +56,14 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 			+ " If a job is merging its dead letter, cancel that job at endpoint queuejobs, and then purge or merge the letter.";
 
 	/** The value that resets a limit to its configured value. */
-	private static final String CONFIGURED = "configured";
+	static final String CONFIGURED = "configured";
 
 	private static final List<Action> OFFERED = List.of(Action.PAUSE, Action.RETRY, Action.DEAD_LETTER, Action.SKIP,
 			Action.END_SEARCH, Action.RETRY_ALL);
 
 	private static final List<String> ACTIONS = Stream
-		.of(Stream.of(RESUME), OFFERED.stream().map(Action::id), KeyActions.NAMES.stream())
+		.of(Stream.of(RESUME), OFFERED.stream().map(Action::id), KeyActions.NAMES.stream(),
+				TenantActions.NAMES.stream())
 		.flatMap(Function.identity())
 		.sorted()
 		.toList();
@@ -251,7 +252,7 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 	 * Whether a command exists for a target. Such a command may be ended even if the
 	 * settings no longer have its lane or topic.
 	 */
-	private static boolean isInForce(List<Command> commands, String target) {
+	static boolean isInForce(List<Command> commands, String target) {
 		return commands.stream().anyMatch((command) -> command.target().equals(target));
 	}
 
@@ -433,13 +434,13 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 				"No record " + command.target() + " is waiting or running.", hint);
 	}
 
-	private @Nullable Instant expiryOf(Instant now, @Nullable String duration) {
+	static @Nullable Instant expiryOf(Instant now, @Nullable String duration) {
 		if (!StringUtils.hasText(duration)) {
 			return null;
 		}
 		try {
 			Duration length = ValueParser.tryParse(duration, Duration.class).orElse(Duration.ZERO);
-			if (length.compareTo(Duration.ofSeconds(1)) < 0 || isBareNumber(duration)) {
+			if (length.toMillis() < 1_000 || isBareNumber(duration)) {
 				throw new IllegalArgumentException("Too short, or without a unit");
 			}
 			return now.plus(length);

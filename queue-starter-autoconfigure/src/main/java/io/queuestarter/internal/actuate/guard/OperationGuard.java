@@ -103,6 +103,12 @@ public final class OperationGuard implements OperationInvokerAdvisor {
 		@Override
 		public @Nullable Object invoke(InvocationContext context) {
 			boolean web = context.canResolve(WebServerNamespace.class);
+			if (!web && "".equals(context.getArguments().get("tenant"))) {
+				// JMX consoles pass an empty text for a missing parameter, and it must
+				// not
+				// select the records without a tenant.
+				context.getArguments().remove("tenant");
+			}
 			Problem problem = web ? checkPath(context.getArguments()) : null;
 			problem = (problem != null) ? problem : checkParameters(context.getArguments(), web);
 			Object result = (problem != null) ? problem.response() : answer(context);

@@ -24,8 +24,8 @@ import io.queuestarter.internal.engine.journal.OperatorAction;
  * @param until when it expires, or {@code null} for never
  * @param by who gave it
  * @param reason the reason that the operator gave
- * @param value the new value of a limit, the end offsets of {@link RetryAll}, or {@code
- * null}
+ * @param value the new value of a limit, the end offsets of {@link RetryAll}, the details
+ * of a {@link TenantCommand}, or {@code null}
  */
 public record Command(Action action, String target, Instant since, @Nullable Instant until, String by, String reason,
 		@Nullable String value) {
@@ -89,14 +89,15 @@ public record Command(Action action, String target, Instant since, @Nullable Ins
 	/** One line for the log, although a stored command may have any text. */
 	@Override
 	public String toString() {
+		TenantCommand ofTenant = TenantCommand.of(this);
 		String subject = (this.action == Action.GIVE_UP) ? "records that wait for the end of an outage"
-				: this.target.replaceFirst("^/", "");
-		return Text
-			.oneLine((subject.isEmpty() ? "" : subject + " ") + this.action.pastTense
-					+ ((this.action == Action.LIMIT) ? " to " + this.value : "") + " by " + this.by
-					+ ((this.action.lasts() && this.until != null)
-							? " until " + this.until.truncatedTo(ChronoUnit.SECONDS) : "")
-					+ (this.reason.isEmpty() ? "" : ": " + this.reason));
+				: (ofTenant != null) ? "tenant '" + ofTenant.tenant() + "'" : this.target.replaceFirst("^/", "");
+		return Text.oneLine((subject.isEmpty() ? "" : subject + " ") + this.action.pastTense
+				+ ((this.action == Action.LIMIT) ? " to " + this.value : "")
+				+ ((ofTenant != null && this.action == Action.LIMIT_TENANT) ? " to " + ofTenant.argument() : "")
+				+ " by " + this.by + ((this.action.lasts() && this.until != null)
+						? " until " + this.until.truncatedTo(ChronoUnit.SECONDS) : "")
+				+ (this.reason.isEmpty() ? "" : ": " + this.reason));
 	}
 
 	/**
@@ -141,7 +142,19 @@ public record Command(Action action, String target, Instant since, @Nullable Ins
 		SKIP_KEY("skipped"),
 
 		/** Dead-letters the records of one key, or of all failing keys. */
-		DEAD_LETTER_KEY("dead-lettered");
+		DEAD_LETTER_KEY("dead-lettered"),
+
+		/** Starts no further records of a tenant. */
+		PAUSE_TENANT("paused"),
+
+		/** Changes the rate of a tenant. */
+		LIMIT_TENANT("limited"),
+
+		/** Skips or dead-letters the records of a tenant. */
+		END_TENANT("ended"),
+
+		/** Notes how far that has come. */
+		TENANT_PROGRESS("noted");
 
 		private final String pastTense;
 
@@ -151,12 +164,17 @@ public record Command(Action action, String target, Instant since, @Nullable Ins
 
 		/** Whether the command stays in force, instead of being carried out once. */
 		boolean lasts() {
-			return this == PAUSE || this == LIMIT;
+			return this == PAUSE || this == LIMIT || this == PAUSE_TENANT || this == LIMIT_TENANT;
 		}
 
 		/** Whether its target is one record. */
 		public boolean isForRecord() {
 			return this == RETRY || this == DEAD_LETTER || this == SKIP;
+		}
+
+		/** Whether it is a {@link TenantCommand}. */
+		boolean concernsTenant() {
+			return this == PAUSE_TENANT || this == LIMIT_TENANT || this == END_TENANT || this == TENANT_PROGRESS;
 		}
 
 		public static Action of(KeyOutcome outcome) {

@@ -53,7 +53,8 @@ import io.queuestarter.internal.engine.admission.KeyOutcome;
  * a RETRY whose target names no record, but holds the real action, value and target. An
  * instance reports an unknown action as unreadable, so the format keeps these disguises.
  * An action on keys is a CANCEL_JOB, whose value begins with the outcome. Many commands
- * for single keys have a shorter form, which PackedKeyCommands describes.
+ * for single keys have a shorter form, which PackedKeyCommands describes. Commands for
+ * tenants have no disguise, because no instance may ignore them; see TenantCommand.
  */
 record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<String, Long> writers,
 		List<Command> commands, List<String> unreadable) {
@@ -113,7 +114,8 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 		List<Command> commands = new ArrayList<>();
 		List<String> unreadable = new ArrayList<>();
 		for (String line : lines) {
-			Command command = read(line);
+			Command ofTenant = TenantCommand.read(line);
+			Command command = (ofTenant != null) ? ofTenant : read(line);
 			if (HEADING.matcher(line).lookingAt()) {
 				if (command == null || !command.target().equals(VERSION)) {
 					// The heading is damaged or has another version, so no line can be
@@ -183,8 +185,8 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 				: Command.Action.valueOf(parts[0]);
 		Command command = new Command(action, parts[2], line.since(), line.until(), line.by(), line.reason(),
 				parts[1].isEmpty() ? null : parts[1]);
-		return (isWrapped(command) && (command.action() != Command.Action.LIMIT || LiveSetting.isValid(command)))
-				? command : null;
+		return (isWrapped(command) && !action.concernsTenant()
+				&& (command.action() != Command.Action.LIMIT || LiveSetting.isValid(command))) ? command : null;
 	}
 
 	private static boolean isWrapped(Command command) {
@@ -230,6 +232,9 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 	}
 
 	private static String write(Command command) {
+		if (TenantCommand.of(command) != null) {
+			return TenantCommand.line(command);
+		}
 		if (isWrapped(command)) {
 			KeyOutcome outcome = command.action().keyOutcome();
 			Command.Action action = (outcome != null || STORED_AS_CANCEL_JOB.containsValue(command.action()))

@@ -152,6 +152,13 @@ public final class Commands {
 		return inForce(Command.Action.LIMIT);
 	}
 
+	/** The pauses and rates of tenants that are in force, as {@link TenantCommand}. */
+	public List<Command> ofTenants() {
+		return Stream.of(Command.Action.PAUSE_TENANT, Command.Action.LIMIT_TENANT)
+			.flatMap((action) -> inForce(action).stream())
+			.toList();
+	}
+
 	/** The stored notes on topics whose copies are missing. */
 	public List<MissingTopic> missingTopics() {
 		return this.known.stream().flatMap(MissingTopic::in).toList();
@@ -341,6 +348,7 @@ public final class Commands {
 			applyStored();
 			markRequestAnswered(request);
 			this.store.repair();
+			this.store.removeExpiredTenantPauses();
 			this.announcer.announceNew(this.store);
 			this.markNotes.addOwn(this.store);
 			return true;
@@ -452,10 +460,16 @@ public final class Commands {
 	public synchronized void apply() {
 		List<Command> pauses = pauses();
 		List<Command> limits = limits();
-		List<Command> inForce = Stream.concat(pauses.stream(), limits.stream()).toList();
+		List<Command> ofTenants = ofTenants();
+		List<Command> inForce = Stream.of(pauses, limits, ofTenants).flatMap(List::stream).toList();
 		Set<String> paused = pauses.stream().map(Command::target).collect(Collectors.toCollection(HashSet::new));
 		Map<String, PauseMark> marks = new LinkedHashMap<>();
 		pauses.forEach((pause) -> marks.put(pause.target(), PauseMark.of(pause.target(), pause.until())));
+		// A mark cannot name a tenant. An instance that has only the marks must not run
+		// a paused tenant, so it pauses the whole queue.
+		ofTenants.stream()
+			.filter((command) -> command.action() == Command.Action.PAUSE_TENANT)
+			.forEach((pause) -> marks.merge("", PauseMark.of("", pause.until()), PauseMark::longer));
 		// The empty target pauses the whole queue.
 		if (this.mayHidePause) {
 			paused.add("");
@@ -468,7 +482,7 @@ public final class Commands {
 					this.queue.engines()
 						.stream()
 						.collect(Collectors.toMap(LaneEngine::lane, (engine) -> LiveSetting.limitsOf(engine, limits))),
-					this.keyCommands.directives(), Map.of()));
+					this.keyCommands.directives(), TenantCommand.directives(ofTenants)));
 		List<Command> before = this.followed;
 		this.followed = inForce;
 		inForce.stream()

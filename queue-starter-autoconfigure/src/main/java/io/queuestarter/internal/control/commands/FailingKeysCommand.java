@@ -147,7 +147,7 @@ public record FailingKeysCommand(KeyOutcome outcome, TopicPartition partition, l
 		return with(ended.size(), this.samples.stream().filter((offset) -> !ended.contains(offset)).toList());
 	}
 
-	private static boolean isDeferred(ConsumerRecord<byte[], byte[]> sample, AckedSet acked) {
+	static boolean isDeferred(ConsumerRecord<byte[], byte[]> sample, AckedSet acked) {
 		long digest = Digests.ofKey(sample.key());
 		return !Schedule.hasHeader(sample)
 				&& acked.deferred().stream().anyMatch((key) -> key.digest() == digest && key.from() <= sample.offset());

@@ -23,6 +23,7 @@ import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.base.thread.RecurringTask;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.ReadAccess;
+import io.queuestarter.internal.engine.admission.EndDirective;
 import io.queuestarter.internal.engine.admission.KeyDirective;
 import io.queuestarter.internal.engine.admission.KeyOutcome;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
@@ -36,8 +37,8 @@ import io.queuestarter.internal.engine.queue.Queue;
  * <p>
  * The owner ends a command when each {@link KeyEnding} is done, and that is committed.
  * The result of a command for one key is one of the constants. That of a
- * {@link FailingKeysCommand} is the number of its finished keys. <em>Thread-safe</em>;
- * one thread calls {@link #proceed()}.
+ * {@link FailingKeysCommand} is the number of its finished keys. The same task drives the
+ * {@link TenantEndings}. <em>Thread-safe</em>; one thread calls {@link #proceed()}.
  */
 public final class KeyCommands {
 
@@ -69,14 +70,18 @@ public final class KeyCommands {
 	/** A finished command stays this long, and two commit intervals, for a next owner. */
 	private static final Duration COMMIT_TIME = Duration.ofSeconds(10);
 
-	/** An action on all failing keys is shown this long after all its parts are done. */
-	private static final Duration SHOWN_FOR = Duration.ofMinutes(1);
+	/**
+	 * An action on all failing keys, or on a tenant, stays this long after it is done.
+	 */
+	static final Duration SHOWN_FOR = Duration.ofMinutes(1);
 
 	private final Queue queue;
 
 	private final Commands commands;
 
 	private final RecurringTask task;
+
+	private final TenantEndings tenants;
 
 	/** Volatile; replaced when a part changes. */
 	private volatile Parts parts = new Parts(List.of(), Map.of(), false, 0);
@@ -100,6 +105,11 @@ public final class KeyCommands {
 		this.queue = queue;
 		this.commands = commands;
 		this.task = new RecurringTask(this::proceed, queue::isClosed);
+		this.tenants = new TenantEndings(queue, commands, this.task::wake);
+	}
+
+	public TenantEndings tenants() {
+		return this.tenants;
 	}
 
 	public RecurringTask task() {
@@ -143,6 +153,7 @@ public final class KeyCommands {
 		List<Command> inForce = stored.stream().filter((command) -> !command.isOver(now)).toList();
 		followPlan(inForce, !reset.isEmpty(), now);
 		followParts(inForce);
+		this.tenants.follow(inForce, reset);
 		Map<String, Run> next = new LinkedHashMap<>();
 		for (Command command : inForce) {
 			Run run = this.runs.get(command.id());
@@ -211,14 +222,14 @@ public final class KeyCommands {
 	 * the newest. The action on all failing keys never skips what such a command saves as
 	 * dead letters, nor the other way round.
 	 */
-	List<KeyDirective> directives() {
-		return this.runs.values()
+	List<EndDirective> directives() {
+		Stream<KeyDirective> ofKeys = this.runs.values()
 			.stream()
 			.filter((run) -> !run.isReset)
 			.sorted(Comparator.comparingInt(Run::precedence).thenComparing((run) -> run.stored.since()).reversed())
 			.flatMap((run) -> run.endings.stream())
-			.map(KeyEnding::directive)
-			.toList();
+			.map(KeyEnding::directive);
+		return Stream.<EndDirective>concat(ofKeys, this.tenants.directives()).toList();
 	}
 
 	/** Names of the partitions that must wait until a key is known. */
@@ -236,6 +247,7 @@ public final class KeyCommands {
 	Map<String, Integer> results() {
 		Map<String, Integer> results = new LinkedHashMap<>(this.planAnswer);
 		results.putAll(this.parts.results());
+		results.putAll(this.tenants.results());
 		this.runs.forEach((id, run) -> Stream.ofNullable(run.result).forEach((result) -> results.put(id, result)));
 		return results;
 	}
@@ -260,8 +272,7 @@ public final class KeyCommands {
 			this.commands.end(FailingKeysPlan.TARGET);
 		}
 		Duration whenIdle = this.parts.areDone() ? removeWhenShown(this.parts) : UNTIL_WOKEN;
-		return current.stream()
-			.map(Run::progressNanos)
+		return Stream.concat(current.stream().map(Run::progressNanos), this.tenants.proceed().stream())
 			.map((nanos) -> Duration.ofNanos(this.queue.time().nanoTime() - nanos))
 			.map((idle) -> Collections.min(List.of(MAX_PAUSE, MIN_PAUSE.plus(idle.dividedBy(2)))))
 			.min(Comparator.naturalOrder())

@@ -106,7 +106,8 @@ public final class OneTimeCommands {
 			case PAUSE_JOB, RESUME_JOB, CANCEL_JOB -> this.jobHandler.apply(command);
 			case END_SEARCH -> this.queue.consumers().endCrashSearches();
 			case RETRY_ALL -> this.retryAll.start(command);
-			case PAUSE, LIMIT, SKIP_KEY, DEAD_LETTER_KEY -> null;
+			case PAUSE, LIMIT, SKIP_KEY, DEAD_LETTER_KEY, PAUSE_TENANT, LIMIT_TENANT, END_TENANT, TENANT_PROGRESS ->
+				null;
 		};
 	}
 

@@ -61,7 +61,7 @@ final class PackedKeyCommands {
 		return lines.values().stream().map(StringJoiner::toString).toList();
 	}
 
-	private static String encode(String field) {
+	static String encode(String field) {
 		return PAUSE.matcher(URLEncoder.encode(field, StandardCharsets.UTF_8))
 			.replaceAll((letter) -> "%" + Integer.toHexString(letter.group().charAt(0)));
 	}
@@ -95,7 +95,7 @@ final class PackedKeyCommands {
 		}
 	}
 
-	private static String decode(String field) {
+	static String decode(String field) {
 		return URLDecoder.decode(field, StandardCharsets.UTF_8);
 	}
 

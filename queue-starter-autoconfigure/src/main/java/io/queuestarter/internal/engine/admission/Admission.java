@@ -58,9 +58,10 @@ public final class Admission {
 	/**
 	 * Creates the rules of a queue.
 	 * @param lanes lanes that this instance serves, by index
+	 * @param directives their directives of operators, by the same index
 	 */
-	public Admission(List<Lane> lanes, AdmissionSettings admissionSettings, KafkaCopyWriter copyWriter,
-			TimeSource time) {
+	public Admission(List<Lane> lanes, List<KeyDirectives> directives, AdmissionSettings admissionSettings,
+			KafkaCopyWriter copyWriter, TimeSource time) {
 		this.lanes = lanes;
 		this.admissionSettings = admissionSettings;
 		this.copyWriter = copyWriter;
@@ -70,11 +71,16 @@ public final class Admission {
 				copyWriter::isFailing);
 		this.secondCopies = new SecondCopyRule(time);
 		ScheduleRules schedule = new ScheduleRules(isOrdered, admissionSettings.hasNoRate(), this::retryCutOff, time);
+		Rule ending = (delivery, record, lane) -> directives.get(delivery.context().index()).check(delivery);
 		// @formatter:off
 		add(admissionSettings.neighbours(),                                                 Kind.SOURCE);
 		add(new OtherGroupRule(admissionSettings.group()),                                  Kind.SIDE, Kind.SCHEDULED);
 		add(Admission::keepIfUnreadable,                                         Kind.SIDE, Kind.SCHEDULED);
 		add(new ForeignLaneRule(admissionSettings.group(), settings.lanes(), admissionSettings.onUnknownLane(), admissionSettings.foreignRoutes(), new LogLimit(time::nanoTime)), Kind.values());
+		add(ending,                                                              Kind.SIDE, Kind.SCHEDULED);
+		if (!isOrdered) {
+			add(ending,                                                          Kind.SOURCE);
+		}
 		if (admissionSettings.followsSchedules()) {
 			add(this.secondCopies,                                               Kind.SIDE);
 		}

@@ -3,6 +3,7 @@ package io.queuestarter.internal.engine.admission;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
@@ -20,9 +21,9 @@ import io.queuestarter.internal.engine.waiting.ParkedRecords;
 import io.queuestarter.internal.engine.waiting.Routes;
 
 /**
- * Skips or dead-letters the records of one lane that a {@link KeyDirective} covers. A
- * record ends when its turn has come, so the finished records of a key stay a prefix. No
- * attempt starts. <em>Thread-safe; never blocks.</em>
+ * Skips or dead-letters the records of one lane that an {@link EndDirective} covers. A
+ * record with a place in an order ends when its turn has come, so the finished records of
+ * a key stay a prefix. No attempt starts. <em>Thread-safe; never blocks.</em>
  */
 public final class KeyDirectives implements RecordHolder {
 
@@ -39,6 +40,9 @@ public final class KeyDirectives implements RecordHolder {
 	/** Volatile; those of all lanes, by their order key. */
 	private volatile Map<Object, List<KeyDirective>> inForce = Map.of();
 
+	/** Volatile; the directives for tenants. */
+	private volatile List<TenantEndDirective> ofTenants = List.of();
+
 	public KeyDirectives(RecordInterventions interventions, Routes routes, ParkedRecords parkedRecords,
 			RecordJournal journal, TimeSource time) {
 		this.interventions = interventions;
@@ -49,14 +53,33 @@ public final class KeyDirectives implements RecordHolder {
 	}
 
 	/** Sets the directives. The first that covers a record decides. */
-	public void set(List<KeyDirective> directives) {
-		this.inForce = directives.stream().collect(Collectors.groupingBy(KeyDirective::orderKey));
+	public void set(List<EndDirective> directives) {
+		this.inForce = only(KeyDirective.class, directives).collect(Collectors.groupingBy(KeyDirective::orderKey));
+		this.ofTenants = only(TenantEndDirective.class, directives).toList();
+	}
+
+	private static <T> Stream<T> only(Class<T> type, List<EndDirective> directives) {
+		return directives.stream().filter(type::isInstance).map(type::cast);
+	}
+
+	/**
+	 * The admission rule that ends a tenant's record when it is polled, so that it needs
+	 * no slot, no rate and no move. It is not for an ordered source, whose records end in
+	 * turn.
+	 */
+	public @Nullable AdmissionDecision check(Delivery delivery) {
+		TenantEndDirective directive = ofTenant(delivery);
+		if (directive == null || delivery.isWithFormerOwner()
+				|| (directive.outcome() == KeyOutcome.DEAD_LETTER && this.routes.deadLetter(delivery) == null)) {
+			return null;
+		}
+		return (covered, parked, copyWriter) -> end(covered, directive);
 	}
 
 	@Override
 	public boolean admitOrPark(StartRequest request) {
-		if (this.inForce.isEmpty() || covering(request.delivery(), request.record()) == null
-				|| !endIfCovered(request.delivery())) {
+		if ((this.inForce.isEmpty() && this.ofTenants.isEmpty())
+				|| covering(request.delivery(), request.record()) == null || !endIfCovered(request.delivery())) {
 			return true;
 		}
 		// It is still queued only if its content was dropped just now.
@@ -79,14 +102,34 @@ public final class KeyDirectives implements RecordHolder {
 			}
 			return true;
 		}
-		KeyDirective directive = covering(delivery, record);
-		return directive != null && switch (directive.outcome()) {
+		EndDirective directive = covering(delivery, record);
+		return directive != null && end(delivery, directive);
+	}
+
+	private boolean end(Delivery delivery, EndDirective directive) {
+		return switch (directive.outcome()) {
 			case SKIP -> skip(delivery, directive);
 			case DEAD_LETTER -> deadLetter(delivery, directive);
 		};
 	}
 
-	private @Nullable KeyDirective covering(Delivery delivery, ConsumerRecord<byte[], byte[]> record) {
+	/** A skip never drops what another directive saves as a dead letter. */
+	private @Nullable EndDirective covering(Delivery delivery, ConsumerRecord<byte[], byte[]> record) {
+		EndDirective ofKey = this.inForce.isEmpty() ? null : ofKey(delivery, record);
+		EndDirective ofTenant = ofTenant(delivery);
+		return (ofKey == null || (ofTenant != null && ofKey.outcome() == KeyOutcome.SKIP)) ? ofTenant : ofKey;
+	}
+
+	private @Nullable TenantEndDirective ofTenant(Delivery delivery) {
+		for (TenantEndDirective directive : this.ofTenants) {
+			if (directive.covers(delivery)) {
+				return directive;
+			}
+		}
+		return null;
+	}
+
+	private @Nullable KeyDirective ofKey(Delivery delivery, ConsumerRecord<byte[], byte[]> record) {
 		return this.inForce.getOrDefault(DeliveryOrder.keyOf(delivery.source(), record.key()), List.of())
 			.stream()
 			.filter((directive) -> directive.covers(delivery, record, this.time))
@@ -94,7 +137,7 @@ public final class KeyDirectives implements RecordHolder {
 			.orElse(null);
 	}
 
-	private boolean skip(Delivery delivery, KeyDirective directive) {
+	private boolean skip(Delivery delivery, EndDirective directive) {
 		if (this.interventions.skip(delivery, directive.why())) {
 			this.journal.skipped(delivery, directive.action());
 		}
@@ -102,7 +145,7 @@ public final class KeyDirectives implements RecordHolder {
 	}
 
 	/** A deployment may have removed the dead-letter topic. The record then runs. */
-	private boolean deadLetter(Delivery delivery, KeyDirective directive) {
+	private boolean deadLetter(Delivery delivery, EndDirective directive) {
 		Destination letters = this.routes.deadLetter(delivery);
 		// A failed write is repeated anyway, after a delay.
 		if (letters != null && delivery.state() != DeliveryState.COPY_FAILED) {

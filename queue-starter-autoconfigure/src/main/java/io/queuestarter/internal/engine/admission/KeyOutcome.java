@@ -1,6 +1,6 @@
 package io.queuestarter.internal.engine.admission;
 
-/** What an operator's action does with the records of a key. */
+/** What an operator's action does with the records of a key or tenant. */
 public enum KeyOutcome {
 
 	/** Settles them without an attempt. */

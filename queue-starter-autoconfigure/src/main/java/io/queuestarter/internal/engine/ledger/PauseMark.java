@@ -44,6 +44,12 @@ public record PauseMark(int target, long untilSecond) {
 		return target.hashCode() & ((1 << TARGET_BITS) - 1);
 	}
 
+	/** The mark that ends later. */
+	public PauseMark longer(PauseMark other) {
+		return (this.untilSecond == 0 || (other.untilSecond != 0 && this.untilSecond >= other.untilSecond)) ? this
+				: other;
+	}
+
 	public boolean isOf(String name) {
 		return this.target == hashOf(name);
 	}

@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.Set;
 
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
-import io.queuestarter.internal.engine.admission.KeyDirective;
+import io.queuestarter.internal.engine.admission.EndDirective;
 import io.queuestarter.internal.engine.ledger.PauseMark;
 import io.queuestarter.internal.engine.pace.TenantDirective;
 import io.queuestarter.internal.engine.queue.limits.Limits;
@@ -20,11 +20,11 @@ import io.queuestarter.internal.engine.queue.limits.Limits;
  * name is the whole queue
  * @param marks the marks for commits, by the name that an operator has paused
  * @param limits limits by lane; other lanes have their configured limits
- * @param keys the keys whose records are skipped or dead-lettered
+ * @param endings the keys and tenants whose records are skipped or dead-lettered
  * @param tenants pauses and rates by the full name of the tenant
  */
 public record Directives(int request, Set<String> paused, Map<String, PauseMark> marks, Map<String, Limits> limits,
-		List<KeyDirective> keys, Map<String, TenantDirective> tenants) {
+		List<EndDirective> endings, Map<String, TenantDirective> tenants) {
 
 	/**
 	 * For a queue that reads no commands: these directives answer every request, and

@@ -1,10 +1,8 @@
 package io.queuestarter.internal.engine.queue;
 
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -17,7 +15,6 @@ import io.queuestarter.internal.engine.admission.KeyDirective;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.internal.engine.delivery.DeliveryState;
 
 /**
  * How far this instance has carried out a {@link KeyDirective}. A lane ends a covered
@@ -29,7 +26,7 @@ public final class KeyEnding {
 	private final KeyDirective directive;
 
 	/** The records that end next. */
-	private final Deque<Delivery> next = new ArrayDeque<>();
+	private final EndingLine next = new EndingLine();
 
 	private boolean isDone;
 
@@ -57,7 +54,7 @@ public final class KeyEnding {
 	/** Whether a record of the key before the first offset is unfinished here. */
 	public boolean hasEarlierRecord(Queue queue) {
 		queue.records().forEach((records) -> findRecords(records, List.of(this)));
-		Delivery first = this.next.peek();
+		Delivery first = this.next.first();
 		this.next.clear();
 		return first != null && first.offset() < this.directive.firstOffset();
 	}
@@ -124,19 +121,7 @@ public final class KeyEnding {
 	}
 
 	private void endRecords(Queue queue) {
-		for (Delivery first = this.next.peek(); first != null; first = this.next.peek()) {
-			if (!first.isEnded() && !first.isWithFormerOwner()) {
-				queue.engines().get(first.context().index()).keyDirectives().endIfCovered(first);
-			}
-			if (!first.isEnded()) {
-				return;
-			}
-			if (first.state() == DeliveryState.RELEASED) {
-				// The record has returned to the log, so later ones must not overtake it.
-				this.next.clear();
-				return;
-			}
-			this.next.remove();
+		if (this.next.endRecords(queue, (delivery) -> true)) {
 			this.progressNanos = queue.time().nanoTime();
 		}
 	}

@@ -166,7 +166,7 @@ public final class PausesAndLimits {
 			engine.setLimits(Objects.requireNonNullElseGet(this.directives.limits().get(engine.lane()),
 					engine::configuredLimits));
 			// Before a pause ends, so that no covered record starts.
-			engine.keyDirectives().set(this.directives.keys());
+			engine.keyDirectives().set(this.directives.endings());
 			engine.parkedRecords().pause(paused);
 			engine.pause(paused.contains("") || paused.contains(engine.lane()));
 		}

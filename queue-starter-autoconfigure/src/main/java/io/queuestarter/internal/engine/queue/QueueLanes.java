@@ -105,6 +105,7 @@ public final class QueueLanes {
 		}
 		int defaultLane = this.engines.stream().map(LaneEngine::lane).toList().indexOf(settings.lanes().defaultLane());
 		this.admission = new Admission(this.engines.stream().map(LaneEngine::parts).toList(),
+				this.engines.stream().map(LaneEngine::keyDirectives).toList(),
 				new AdmissionSettings(group, settings.properties(), settings.onUnknownLane(),
 						routes(settings, sideTopics), this.rates::hasNoShare, neighbours, defaultLane,
 						settings.followsSchedules(), settings.adopted() != null),

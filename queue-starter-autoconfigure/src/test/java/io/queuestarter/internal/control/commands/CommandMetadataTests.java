@@ -2,13 +2,18 @@ package io.queuestarter.internal.control.commands;
 
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 import io.queuestarter.internal.engine.admission.KeyOutcome;
 import io.queuestarter.testkit.Fuzz;
@@ -80,6 +85,40 @@ class CommandMetadataTests {
 		assertThat(read(text).commands()).containsExactly(command);
 	}
 
+	/**
+	 * Release 7 reads only lines of six fields, keeps all others, and starts no record if
+	 * one of those has the word "pause".
+	 */
+	@ParameterizedTest
+	@EnumSource(mode = EnumSource.Mode.MATCH_ALL, names = ".*TENANT.*")
+	void onlyThePauseOfATenantStopsReleaseSeven(Command.Action action) {
+		Command command = forTenant(action, "pause inc", Map.of(new TopicPartition("pause", 1), 7L))
+			.command(Instant.EPOCH, null, "Pause", "instead of a PAUSE");
+
+		String text = CommandMetadata.EMPTY.with(List.of(command)).signed("billing", "writer", 1).text(false);
+
+		String line = text.lines().toList().getLast();
+		assertThat(line.split(" ", -1)).hasSize(7);
+		assertThat(line.toUpperCase(Locale.ROOT).contains("PAUSE")).isEqualTo(action == Command.Action.PAUSE_TENANT);
+		assertThat(read(text).commands()).containsExactly(command);
+		assertThat(command.id()).doesNotContain("inc");
+	}
+
+	private static TenantCommand forTenant(Command.Action action, String name, Map<TopicPartition, Long> offsets) {
+		String tenant = TenantCommand.nameOf(name);
+		Map<TopicPartition, Long> ends = EndOffsetsText.read(EndOffsetsText.write(offsets));
+		Map<String, String> topicIds = new TreeMap<>();
+		ends.keySet().forEach((partition) -> topicIds.put(partition.topic(), "id"));
+		TenantPlan plan = new TenantPlan(KeyOutcome.SKIP, tenant, 1, 2, List.of("ff"), topicIds, ends);
+		assertThat(TenantPlan.parse(tenant, plan.text())).isEqualTo(plan);
+		return switch (action) {
+			case PAUSE_TENANT -> new TenantCommand(action, tenant, "");
+			case LIMIT_TENANT -> new TenantCommand(action, tenant, "30/m");
+			case END_TENANT -> new TenantCommand(action, tenant, plan.text());
+			default -> TenantCommand.required(new TenantProgress(1, 2, ends.keySet()).note(tenant, Instant.EPOCH));
+		};
+	}
+
 	private static CommandMetadata metadata(Fuzz fuzz) {
 		List<Command> commands = Stream.generate(() -> command(fuzz)).limit(fuzz.random().nextInt(4)).toList();
 		return CommandMetadata.EMPTY.forSource(new CommandMetadata.Source("trips", "id"))
@@ -89,6 +128,10 @@ class CommandMetadataTests {
 
 	private static Command command(Fuzz fuzz) {
 		Command.Action action = fuzz.oneOf(List.of(Command.Action.values()));
+		if (action.concernsTenant()) {
+			return forTenant(action, fuzz.text(), fuzz.offsets()).command(Instant.ofEpochMilli(fuzz.number()),
+					fuzz.random().nextBoolean() ? Instant.ofEpochMilli(fuzz.number()) : null, fuzz.text(), fuzz.text());
+		}
 		boolean isLimit = action == Command.Action.LIMIT;
 		String target = action.isForRecord() ? "trips-0@" + fuzz.number() : switch (action) {
 			case LIMIT -> "/rate";

@@ -98,7 +98,7 @@ class NeighbourTests {
 			QueueApp.eventually().until(() -> topics().contains("eu-a-retry"));
 			assertThatExceptionOfType(InvalidParameterException.class).as("a topic that matches, but does not exist")
 				.isThrownBy(() -> app.bean(QueuesEndpoint.class)
-					.act("a", "pause", this.prefix + "ue-0", null, "INC-7", null, null));
+					.act("a", "pause", this.prefix + "ue-0", null, "INC-7", null, null, null));
 			sendEachKind(own, "a");
 
 			awaitHandledOnce(app);

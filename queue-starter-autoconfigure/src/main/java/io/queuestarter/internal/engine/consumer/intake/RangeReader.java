@@ -141,11 +141,9 @@ public final class RangeReader {
 	/** Time until the next record of a delayed topic may run, or 0. */
 	public long nanosUntilDue(TimeSource time) {
 		long nanos = this.pending.nanosUntilDue(this.range.role().delay(), time);
-		// If an operator has ended the retry delays, no earlier copy waits here.
-		// Scheduled records would hold up the retries behind them, so they are written
-		// to the schedule topic again.
-		return (nanos > 0 && this.range.ranges().hasEndedRetryDelays(Objects.requireNonNull(nextPending()))) ? 0
-				: nanos;
+		// If an operator has acted on a copy, no earlier one waits here. Scheduled
+		// records would hold it up, so they are written to the schedule topic again.
+		return (nanos > 0 && this.range.ranges().isHurried(Objects.requireNonNull(nextPending()))) ? 0 : nanos;
 	}
 
 	public PendingRecords pending() {

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +20,7 @@ import io.queuestarter.internal.engine.consumer.intake.RangeReader;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.Digests;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
@@ -135,6 +137,28 @@ public final class OpenRecords {
 		BacklogStrategy.Backlog backlog = (backlogsFrom() <= lastOffset)
 				? backlogOf(DeliveryOrder.digestOfKey(orderKey)) : null;
 		return backlog != null && backlog.from() <= lastOffset;
+	}
+
+	/**
+	 * Whether a record of this partition is unread, or may wait in the log in a backlog.
+	 */
+	public boolean mayWaitInLog(ConsumerRecord<byte[], byte[]> record) {
+		BacklogStrategy.Backlog backlog = (backlogsFrom() <= record.offset()) ? backlogOf(Digests.ofKey(record.key()))
+				: null;
+		return !hasRead(record.offset()) || (backlog != null && backlog.from() <= record.offset());
+	}
+
+	/**
+	 * The lowest offset for which {@link #mayWaitInLog} can hold; -1 if it is unknown.
+	 */
+	public long firstInLog() {
+		return Math.min(Math.min(this.next, backlogsFrom()),
+				(this.unread.size() > 0) ? this.unread.first(0) : Long.MAX_VALUE);
+	}
+
+	/** Lets the copies below an offset skip the delay of their schedule partition. */
+	public void hurryTo(long end) {
+		this.ranges.hurryTo(end);
 	}
 
 	/**

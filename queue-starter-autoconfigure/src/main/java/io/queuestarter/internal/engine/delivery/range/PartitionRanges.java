@@ -45,6 +45,9 @@ public final class PartitionRanges implements RecordHolder {
 	/** Volatile; the copies whose retry delay an operator has ended. */
 	private volatile RetryCutOff retryCutOff = RetryCutOff.NONE;
 
+	/** Volatile; the copies below this offset do not wait for the partition's delay. */
+	private volatile long hurriedEnd;
+
 	/** Volatile; in the order of their ends. */
 	private volatile List<PartitionRange> all = List.of();
 
@@ -305,6 +308,19 @@ public final class PartitionRanges implements RecordHolder {
 	/** Settled records that must not be committed yet. Thread-safe. */
 	public UnacknowledgedOffsets unacknowledged() {
 		return this.unacknowledged;
+	}
+
+	/**
+	 * Lets the copies below an offset enter the ledger without the delay of their
+	 * schedule partition. They keep their due times. One thread at a time.
+	 */
+	public void hurryTo(long end) {
+		this.hurriedEnd = Math.max(this.hurriedEnd, end);
+	}
+
+	/** Whether a copy enters the ledger without the delay of its schedule partition. */
+	public boolean isHurried(ConsumerRecord<?, ?> copy) {
+		return copy.offset() < this.hurriedEnd || hasEndedRetryDelays(copy);
 	}
 
 	/** Ends the retry delays of some copies. Thread-safe. */
