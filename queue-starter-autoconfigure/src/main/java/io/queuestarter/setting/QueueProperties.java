@@ -142,7 +142,7 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * @param tenantMaxInFlight Maximum number of records of one tenant processed at the
 	 * same time, for each instance and lane. Needs 'tenant-header' or
 	 * 'circuit-breaker.key-header'.
-	 * @param rate Limits of the records that start per second.
+	 * @param rate Limits of how fast records start.
 	 * @param adaptive Search for the best number of records in flight.
 	 */
 	public record Dispatch(@Setting(builtIn = "auto") Mode mode,
@@ -154,15 +154,28 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	}
 
 	/**
-	 * Limits of the records that start per second.
+	 * Limits of how fast records start.
 	 *
-	 * @param records Maximum number of records per second, retries included.
+	 * @param records Maximum rate of records, retries included, such as 50, 0.5, 30/m or
+	 * 1000/h. A plain number is per second.
 	 * @param size Maximum size of the records per second.
+	 * @param cost Maximum rate of a cost that each record names, such as 60000/m for the
+	 * tokens of a model. Needs 'cost-header'.
+	 * @param costHeader Header with the cost of a record. A record without a valid cost
+	 * counts like the costliest recent one.
 	 * @param scope Whether the limits apply to the whole consumer group or to each
 	 * instance. In a group, each instance gets a share that matches its partitions.
 	 */
-	public record Rate(@Setting(min = "1") @Nullable Integer records, @Setting(min = "1B") @Nullable DataSize size,
-			@Setting(builtIn = "group") Scope scope) {
+	public record Rate(@Nullable String records, @Setting(min = "1B") @Nullable DataSize size, @Nullable String cost,
+			@Nullable String costHeader, @Setting(builtIn = "group") Scope scope) {
+
+		/**
+		 * Whether anything is limited.
+		 * @return {@code false} if records may start at any rate
+		 */
+		public boolean applies() {
+			return this.records != null || this.size != null || this.cost != null;
+		}
 
 	}
 

@@ -1,5 +1,6 @@
 package io.queuestarter.actuate;
 
+import java.math.BigDecimal;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -68,12 +69,14 @@ class LiveLimitTests {
 	}
 
 	private static void refuseBadValues(Http http) {
-		for (String bad : List.of("rate 0", "rate 1.5", "rate 99999999999", "max-in-flight -1", "max-in-flight 100001",
+		for (String bad : List.of("rate 0", "rate 1.500", "rate 1e13", "max-in-flight -1", "max-in-flight 100001",
 				"timeout 30", "timeout +30", "timeout 5mons", "timeout 2d", "timeout 0s", "timeout soon", "delay 1s")) {
 			String[] parts = bad.split(" ");
 			assertThat(limit(http, parts[0], parts[1]).status()).as(bad).isEqualTo(400);
 		}
-		assertThat(http.post(QUEUE + "/rate", Map.of("value", 1.5, "reason", "INC-7")).status()).isEqualTo(400);
+		assertThat(
+				http.post(QUEUE + "/rate", Map.of("value", new BigDecimal("1.500"), "reason", "INC-7")).body())
+			.contains("separator for thousands", "write 1500");
 		assertThat(http.post(QUEUE + "/rate", Map.of("value", 5)).at("/detail")).contains("'reason' is missing");
 		assertThat(http.post(QUEUE + "/rate", Map.of("value", 5, "reason", "x", "target", "test")).at("/detail"))
 			.contains("'target'");
@@ -91,6 +94,7 @@ class LiveLimitTests {
 			assertThat(limit(http, "fresh-first", "1500 mins").at("/limits/3/value")).isEqualTo("PT25H");
 			assertThat(http.get(QUEUE + "/rate/preview?value=1%20500").at("/value")).isEqualTo("1500");
 			assertThat(http.get(QUEUE).at("/limits/1/value")).isEmpty();
+			assertThat(limit(http, "rate", "30 per minute").at("/limits/1/value")).isEqualTo("30/m");
 			assertThat(limit(http, "rate", "1 500").at("/limits/1/value")).isEqualTo("1500");
 			assertThat(List.of("1 5s", "1 000", "1m 30s"))
 				.allSatisfy((typed) -> assertThat(limit(http, "timeout", typed).status()).isEqualTo(400));

@@ -27,6 +27,8 @@ class WrittenNumbersTests {
 
 	private static final String QUEUE = "kafka-queue.listeners.billing.";
 
+	private static final String SLOTS = "dispatch.max-in-flight";
+
 	private static final String RATE = "dispatch.rate.records";
 
 	private final ApplicationContextRunner runner = SpringCaches.newRunner()
@@ -45,17 +47,17 @@ class WrittenNumbersTests {
 
 	@ParameterizedTest
 	@CsvSource(delimiter = '|', textBlock = """
-			dispatch.rate.records               | 1.500       | write 1500
-			dispatch.rate.records               | 1.000       | write 1000
-			dispatch.rate.records               | 1,500       | write 1500
-			dispatch.rate.records               | 1.000.000   | write 1000000
-			dispatch.rate.records               | 0.500       | whole number
-			dispatch.rate.records               | 15e-1       | whole number
-			dispatch.rate.records               | .nan        | whole number
-			dispatch.rate.records               | 3000000000  | too large
-			dispatch.rate.records               | 1e30        | too large
-			dispatch.rate.records               | 010         | octal
-			dispatch.rate.records               | 1:30        | base 60
+			dispatch.max-in-flight              | 1.500       | write 1500
+			dispatch.max-in-flight              | 1.000       | write 1000
+			dispatch.max-in-flight              | 1,500       | write 1500
+			dispatch.max-in-flight              | 1.000.000   | write 1000000
+			dispatch.max-in-flight              | 0.500       | whole number
+			dispatch.max-in-flight              | 15e-1       | whole number
+			dispatch.max-in-flight              | .nan        | whole number
+			dispatch.max-in-flight              | 3000000000  | too large
+			dispatch.max-in-flight              | 1e30        | too large
+			dispatch.max-in-flight              | 010         | octal
+			dispatch.max-in-flight              | 1:30        | base 60
 			retry.max-attempts                  | 2.5         | whole number
 			retry.multiplier                    | 010         | octal
 			lanes.named.test.retry.max-attempts | 2.5         | whole number
@@ -77,7 +79,47 @@ class WrittenNumbersTests {
 	@CsvSource({ "1500, 1500", "1_500, 1500", "1 500, 1500", "2.0, 2", "1500.00 # a comment, 1500", "1e3, 1000",
 			"1.5e+03, 1500", "07, 7", "'\"010\"', 10", "&rate 2.0, 2" })
 	void wholeNumberInYamlIsRead(String value, int expected) {
+		assertThat(yaml(SLOTS, value).properties().dispatch().maxInFlight()).isEqualTo(expected);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "50, 50", "0.50, 0.5", "1.5 # a comment, 1.5", "0.0001, 0.0001", "1_500, 1500", "1e3, 1000",
+			"30 / minute, 30/m", "1000/h, 1000/h", "'${UNSET:}', ", "'${UNSET:30/m}', 30/m" })
+	void rateInYamlIsRead(String value, String expected) {
 		assertThat(yaml(RATE, value).properties().dispatch().rate().records()).isEqualTo(expected);
+	}
+
+	@ParameterizedTest
+	@CsvSource(delimiter = '|', textBlock = """
+			dispatch.rate.records | 1.500   | write 1500
+			dispatch.rate.records | 1,000/h | write 1000
+			dispatch.rate.records | 010     | octal
+			dispatch.rate.records | 1:30    | base 60
+			dispatch.rate.records | 0       | above 0
+			dispatch.rate.records | -1      | such as 50
+			dispatch.rate.cost    | 60000m  | such as 50
+			""")
+	void rateInYamlIsRefusedWithTheCause(String key, String value, String cause) {
+		assertThatExceptionOfType(QueueConfigurationException.class).isThrownBy(() -> yaml(key, value))
+			.withMessageContainingAll(QUEUE + key, "is " + value, "4:", cause);
+	}
+
+	@Test
+	void rateFromAnotherSourceIsRefusedUnlessItIsClear() {
+		assertThat(settings(new MapPropertySource("json", Map.of(QUEUE + RATE, 0.5))).properties()
+			.dispatch()
+			.rate()
+			.records()).isEqualTo("0.5");
+		assertThatExceptionOfType(QueueConfigurationException.class)
+			.isThrownBy(() -> settings(new MapPropertySource("json", Map.of(QUEUE + RATE, 1.5))))
+			.withMessageContainingAll(RATE, "is 1.5", "thousands", "1.5/s");
+	}
+
+	@Test
+	void costNeedsItsHeader() {
+		assertThatExceptionOfType(QueueConfigurationException.class)
+			.isThrownBy(() -> yaml("dispatch.rate.cost", "60000/m"))
+			.withMessageContaining("dispatch.rate.cost-header is not set");
 	}
 
 	@Test
@@ -106,20 +148,19 @@ class WrittenNumbersTests {
 	void numberFromAnotherSourceIsRefusedUnlessItIsClear() {
 		for (Object value : List.of("1.500", "2.5", "1,5", 1.5, 1.0)) {
 			assertThatExceptionOfType(QueueConfigurationException.class)
-				.isThrownBy(() -> settings(new MapPropertySource("json", Map.of(QUEUE + RATE, value))))
-				.withMessageContainingAll(RATE, "json", "is " + value, "whole number");
+				.isThrownBy(() -> settings(new MapPropertySource("json", Map.of(QUEUE + SLOTS, value))))
+				.withMessageContainingAll(SLOTS, "json", "is " + value, "whole number");
 		}
-		assertThat(settings(new MapPropertySource("json", Map.of(QUEUE + RATE, 1e6))).properties()
+		assertThat(settings(new MapPropertySource("json", Map.of(QUEUE + SLOTS, 1e4))).properties()
 			.dispatch()
-			.rate()
-			.records()).isEqualTo(1_000_000);
+			.maxInFlight()).isEqualTo(10_000);
 	}
 
 	@Test
 	void fractionFromCodeIsRefused() {
 		assertThatExceptionOfType(QueueConfigurationException.class)
-			.isThrownBy(() -> ConfigurationReload.bindQueue("billing", Map.of(RATE, 2.5)))
-			.withMessageContainingAll("Queue 'billing'", RATE, "is 2.5", "whole number");
+			.isThrownBy(() -> ConfigurationReload.bindQueue("billing", Map.of(SLOTS, 2.5)))
+			.withMessageContainingAll("Queue 'billing'", SLOTS, "is 2.5", "whole number");
 	}
 
 	@ParameterizedTest

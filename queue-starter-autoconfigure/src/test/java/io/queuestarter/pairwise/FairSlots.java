@@ -81,7 +81,7 @@ final class FairSlots {
 		if (settings.batch() != null) {
 			return "batch";
 		}
-		if (settings.dispatch().rate().records() != null) {
+		if (settings.dispatch().rate().applies()) {
 			return "rate";
 		}
 		if (!isNew(run.trip())) {

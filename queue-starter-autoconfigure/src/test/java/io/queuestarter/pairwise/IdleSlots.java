@@ -15,6 +15,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.Ordering;
+import io.queuestarter.internal.base.names.WrittenRate;
 import io.queuestarter.internal.control.commands.LiveSetting;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.delivery.WaitReason;
@@ -151,7 +152,7 @@ final class IdleSlots {
 				.toList();
 			// The limit of a slow start rises only when calls return.
 			long patience = IDLE_MILLIS + 2 * own.stream().mapToLong(this::duration).max().orElse(0)
-					+ (mayHaveLentItsRate(trip) ? LOAN_MILLIS : 0);
+					+ (mayHaveLentItsRate(trip) ? LOAN_MILLIS : 0) + intervalMillis(trip);
 			String exemption = exemptionFromProgress(trip, slowLanes);
 			noProgress = (noProgress != null) ? exemption : null;
 			if (exemption != null || own.size() >= limit(trip)) {
@@ -400,14 +401,36 @@ final class IdleSlots {
 		return (batch != null) ? batch.size() : 1;
 	}
 
+	/** The rate of records, or that which a limit of cost leaves to the costliest. */
+	private double recordsPerSecond(Trip trip) {
+		QueueProperties.Rate rate = this.rules.lane(trip).properties().dispatch().rate();
+		String live = this.world.operator.liveValue(LiveSetting.RATE);
+		double records = perSecond((live != null) ? live : rate.records());
+		return (rate.cost() == null) ? records
+				: Math.min(records,
+						perSecond(rate.cost()) / this.world.trips.stream()
+							.filter((each) -> each.cost != null && each.cost.matches("\\d{1,6}"))
+							.mapToInt((each) -> Integer.parseInt(each.cost))
+							.max()
+							.orElseThrow());
+	}
+
+	private static double perSecond(String rate) {
+		return (rate != null) ? WrittenRate.parse(rate).perSecond() : Double.POSITIVE_INFINITY;
+	}
+
+	/** The whole seconds between two starts of an instance at a low rate. */
+	private long intervalMillis(Trip trip) {
+		return 1000 * (long) (this.world.instances.size() / recordsPerSecond(trip));
+	}
+
 	/**
 	 * An instance has the share of the rate that it has of the partitions:
 	 * recipes/rate-limited-api.md. Half of that counts as used.
 	 */
 	private boolean usesItsRate(Trip trip) {
-		Integer live = this.world.operator.limit(LiveSetting.RATE);
-		Integer rate = (live != null) ? live : this.rules.lane(trip).properties().dispatch().rate().records();
-		if (rate == null) {
+		double rate = recordsPerSecond(trip);
+		if (rate == Double.POSITIVE_INFINITY) {
 			return false;
 		}
 		Instance owner = owner(trip);

@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 
 import io.queuestarter.Ordering;
+import io.queuestarter.internal.base.names.WrittenRate;
 import io.queuestarter.internal.control.commands.LiveSetting;
 import io.queuestarter.internal.engine.consumer.intake.IntakeLimits;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
@@ -332,13 +333,13 @@ final class Rules {
 	 * recipes/rate-limited-api.md.
 	 */
 	private void requireRate(Trip trip) {
-		Integer rate = lane(trip).properties().dispatch().rate().records();
+		String rate = lane(trip).properties().dispatch().rate().records();
 		if (rate != null) {
 			Deque<Long> times = this.starts.computeIfAbsent(lane(trip).rateOwner(), (lane) -> new ArrayDeque<>());
 			times.add(this.world.millis());
 			times.removeIf((time) -> time <= this.world.millis() - RATE_MILLIS);
-			require(times.size() <= rate * (RATE_MILLIS / 1000.0 + 0.75) + 3, "Origin: %d records start in %d ms",
-					times.size(), RATE_MILLIS);
+			require(times.size() <= WrittenRate.parse(rate).perSecond() * (RATE_MILLIS / 1000.0 + 0.75) + 3,
+					"Origin: %d records start in %d ms", times.size(), RATE_MILLIS);
 		}
 	}
 
@@ -448,8 +449,9 @@ final class Rules {
 					this.world.operator.hasPaused(trip) || this.world.millis() < this.disturbed + RECOVERY_MILLIS;
 				case SCHEDULE -> trip.due > 0;
 				case KEY, CALL -> orderKey(trip) != null;
-				case RATE -> lane(trip).properties().dispatch().rate().records() != null
-						|| this.world.operator.limit(LiveSetting.RATE) != null || this.world.millis() < this.disturbed;
+				case RATE -> lane(trip).properties().dispatch().rate().applies()
+						|| this.world.operator.liveValue(LiveSetting.RATE) != null
+						|| this.world.millis() < this.disturbed;
 				case TENANT -> lane(trip).properties().dispatch().tenantMaxInFlight() != null
 						|| this.world.wasBusy(trip.tenant, IdleSlots.REFUSAL_MILLIS);
 				case RETRY, RETRY_AFTER -> !trip.starts.isEmpty();

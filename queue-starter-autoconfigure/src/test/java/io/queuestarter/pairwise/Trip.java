@@ -29,6 +29,9 @@ final class Trip {
 
 	String zone;
 
+	/** The header {@code cost}, or null. */
+	String cost;
+
 	int bytes = 8;
 
 	/** Age of its timestamp when it is sent. */

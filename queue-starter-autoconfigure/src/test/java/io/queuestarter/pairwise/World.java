@@ -244,6 +244,9 @@ final class World implements TimeSource {
 				(trip.key != null) ? bytes(trip.key) : null,
 				(trip.bytes > 0) ? ByteBuffer.allocate(trip.bytes).putInt(this.trips.size()).array() : null);
 		record.headers().add("tenant", bytes(trip.tenant));
+		if (trip.cost != null) {
+			record.headers().add("cost", bytes(trip.cost));
+		}
 		if (!trip.lane.equals("default")) {
 			record.headers().add("lane", bytes(trip.lane));
 		}

@@ -70,7 +70,7 @@ export function giveUp(id, waiting) {
 const TYPING = 300;
 
 /** @type {Record<string, [string, string]>} */
-const LIMITS = { 'max-in-flight': ['Records in flight, per instance', '50'], rate: ['Records per second', '200'], timeout: ['Timeout', '30s'],
+const LIMITS = { 'max-in-flight': ['Records in flight, per instance', '50'], rate: ['Rate of records', '200, 30/m or 1000/h'], timeout: ['Timeout', '30s'],
   'fresh-first': ['New records go before a backlog older than', '1m, on or off'] };
 
 /**
@@ -83,6 +83,10 @@ function valueOf(limit, value) {
   }
   if (value === 'off' || value === 'configured') {
     return value;
+  }
+  if (limit.setting === 'rate') {
+    const [amount, period = 's'] = value.split('/');
+    return `${Number.isInteger(Number(amount)) ? number(Number(amount)) : amount}/${period}`;
   }
   if (!value.startsWith('P')) {
     return number(Number(value));

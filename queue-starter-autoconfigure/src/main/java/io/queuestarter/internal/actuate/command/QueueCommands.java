@@ -21,6 +21,7 @@ import io.queuestarter.internal.actuate.answer.CommandResult;
 import io.queuestarter.internal.actuate.answer.ProblemException;
 import io.queuestarter.internal.base.cluster.TopicAdmin;
 import io.queuestarter.internal.base.names.ValueParser;
+import io.queuestarter.internal.base.names.WrittenRate;
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.browse.search.InvalidParameterException;
 import io.queuestarter.internal.control.commands.Command;
@@ -262,8 +263,7 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 			.stream()
 			.filter((engine) -> engine.lane().equals(lane))
 			.map(LaneEngine::limits)
-			.anyMatch((limits) -> limits.rateOwner().isEmpty()
-					&& (limits.rate().records() != null || limits.rate().size() != null));
+			.anyMatch((limits) -> limits.rateOwner().isEmpty() && limits.rate().applies());
 	}
 
 	/** Checks the typed value of a limit, and returns the form in which it is stored. */
@@ -274,6 +274,9 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 		if (setting == LiveSetting.FRESH_FIRST && text.matches("(?i)off|false")) {
 			return LiveSetting.OFF;
 		}
+		if (setting == LiveSetting.RATE) {
+			return storedRate(text);
+		}
 		boolean isDuration = setting == LiveSetting.TIMEOUT || setting == LiveSetting.FRESH_FIRST;
 		Class<?> type = isDuration ? Duration.class : Integer.class;
 		return ValueParser.tryParse(text, type)
@@ -283,6 +286,20 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 			.filter(setting::accepts)
 			.orElseThrow(() -> new InvalidParameterException("value", text,
 					List.of(setting.allowed(), "'" + CONFIGURED + "' to end a change")));
+	}
+
+	private static String storedRate(String text) {
+		String expected = "a rate above 0; to start no record, pause the queue";
+		try {
+			WrittenRate rate = WrittenRate.parse(text);
+			if (!rate.isZero()) {
+				return rate.toString();
+			}
+		}
+		catch (IllegalArgumentException ex) {
+			expected = String.valueOf(ex.getMessage());
+		}
+		throw new InvalidParameterException("value", text, List.of(expected, "'" + CONFIGURED + "' to end a change"));
 	}
 
 	private static boolean isBareNumber(String text) {

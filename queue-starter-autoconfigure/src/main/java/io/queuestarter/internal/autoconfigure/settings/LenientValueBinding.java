@@ -75,6 +75,10 @@ public final class LenientValueBinding implements ConfigurationPropertiesBindHan
 					if (result instanceof Duration || result instanceof DataSize) {
 						WrittenNumbers.checkUnit(name + " (" + property.getOrigin() + ")", text(name, context), result);
 					}
+					if (WrittenNumbers.isRate(property)) {
+						String rate = numbers.rateText(property, result.toString());
+						return (rate != null) ? super.onSuccess(name, target, context, rate) : null;
+					}
 					if (name.equals(PRESET)) {
 						refuseOtherDefaults(Quotes.strip(result.toString()), property);
 					}

@@ -135,6 +135,7 @@ public record QueueSettingsResolver(KafkaQueueProperties properties, Environment
 		QueueSettings.Adopted adopted = resolveRetryRule(lookup);
 		normalizeInbox(lookup);
 		normalizeReportTopic(lookup);
+		String rateOwner = RateSettings.resolve(lookup);
 		deriveSlots(lookup, definition);
 		deriveBuffers(lookup);
 		lookup.derive("lanes.on-foreign", LaneResolver.defaultForForeign(lookup));
@@ -148,7 +149,7 @@ public record QueueSettingsResolver(KafkaQueueProperties properties, Environment
 					"Set on-too-old to skip if they may be lost. Otherwise set max-age to 0s, or switch dead letters on.");
 		}
 		boolean pauses = values.retry().rule() == QueueProperties.RetryRule.QUEUE;
-		return new QueueSettings(definition.id(), values, lookup.laneThatSets("dispatch.rate."),
+		return new QueueSettings(definition.id(), values, rateOwner,
 				new OutageSettings(breakerName, values.circuitBreaker().keyHeader(), pauses, values.dlq().enabled(),
 						definition.lettersOf() != null, pauses && values.isOrdered() && values.dlq().enabled(),
 						values.circuitBreaker().reportAllSuccesses()),

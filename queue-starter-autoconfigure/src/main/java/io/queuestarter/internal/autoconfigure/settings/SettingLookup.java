@@ -213,7 +213,7 @@ final class SettingLookup {
 	 * Returns the value of the first level that sets a key, and records its origin.
 	 * {@code dlq.topic: none} is not taken as a topic name; it sets {@code dlq.enabled}
 	 * instead. A lane's own value is also recorded for the queue, under
-	 * {@code lanes.named}, where {@link #laneThatSets} finds it.
+	 * {@code lanes.named}.
 	 */
 	private @Nullable Object firstValue(SettingKey setting, @Nullable Object builtIn) {
 		String key = setting.name();
@@ -364,13 +364,10 @@ final class SettingLookup {
 	}
 
 	/**
-	 * Returns the name of this lane if it sets a key with a prefix itself, otherwise "".
-	 * Only keys that were already looked up count.
+	 * Returns the name of this lane if it sets a key itself, otherwise "".
 	 */
-	String laneThatSets(String prefix) {
-		return (this.lane != null
-				&& origins().keySet().stream().anyMatch((key) -> key.startsWith(LANES + this.lane + "." + prefix)))
-						? this.lane : "";
+	String laneThatSets(String key) {
+		return (this.lane != null && keyOf(key).valueIn(this.laneProperties) != null) ? this.lane : "";
 	}
 
 	/** Whether a key is set neither for the lane nor for the queue. */

@@ -21,6 +21,7 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.unit.DataSize;
 
 import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.internal.base.names.WrittenRate;
 
 /**
  * Refuses numbers that would not mean what was written. Spring cuts {@code 2.5} to 2 for
@@ -40,6 +41,9 @@ final class WrittenNumbers {
 
 	/** The settings that are compared with headers. Elsewhere, 'off' can mean 'none'. */
 	private static final Pattern HEADER_VALUE = Pattern.compile(".*\\.(values(\\[\\d+])?|zone\\.own)");
+
+	/** The settings that are a {@link WrittenRate}. */
+	private static final Pattern RATE = Pattern.compile(".*\\.dispatch\\.(rate\\.(records|cost)|tenant-?rate)");
 
 	private static final Pattern THOUSANDS = Pattern.compile("[+-]?[1-9]\\d{0,2}([.,']\\d{3})+");
 
@@ -65,7 +69,8 @@ final class WrittenNumbers {
 	private void checkNumber(ConfigurationProperty property, Number number, Class<?> type) {
 		String written = writtenAt(property.getOrigin(), NUMBER);
 		String text = (written != null) ? written : number.toString();
-		if ((type == String.class || Iterable.class.isAssignableFrom(type)) && !text.equals(number.toString())) {
+		if (!isRate(property) && (type == String.class || Iterable.class.isAssignableFrom(type))
+				&& !text.equals(number.toString())) {
 			throw changedText(property, text);
 		}
 		if (text.contains(":")) {
@@ -81,6 +86,30 @@ final class WrittenNumbers {
 		if (isWhole(type) && (number.doubleValue() != number.intValue() || (isFloating(number) && isUnclear))) {
 			throw notWhole(property, text, Math.abs(number.doubleValue()) > Integer.MAX_VALUE);
 		}
+	}
+
+	/**
+	 * Whether a setting is a rate, which is a text although it may look like a number.
+	 */
+	static boolean isRate(ConfigurationProperty property) {
+		return RATE.matcher(property.getName().toString()).matches();
+	}
+
+	/**
+	 * Returns a rate as it was written, so that its parser can tell 1.500 from 1.5.
+	 * @param bound the text that Spring Boot has made of it
+	 * @return the text, or null if it is empty
+	 */
+	@Nullable String rateText(ConfigurationProperty property, String bound) {
+		if (!(property.getValue() instanceof Number number)) {
+			return bound.isBlank() ? null : bound;
+		}
+		String written = writtenAt(property.getOrigin(), NUMBER);
+		if (written == null && isFloating(number) && number.doubleValue() >= 1 && number.doubleValue() < 1000) {
+			throw refusal(property, bound, "which may have been written with a separator for thousands",
+					"Write it with its unit, as in " + bound + "/s.");
+		}
+		return (written != null) ? written : bound;
 	}
 
 	/**

@@ -186,7 +186,7 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 		Command command = new Command(action, parts[2], line.since(), line.until(), line.by(), line.reason(),
 				parts[1].isEmpty() ? null : parts[1]);
 		return (isWrapped(command) && !action.concernsTenant()
-				&& (command.action() != Command.Action.LIMIT || LiveSetting.isValid(command))) ? command : null;
+				&& (command.action() != Command.Action.LIMIT || LiveSetting.isValid(command))) ? StoredRate.restore(command) : null;
 	}
 
 	private static boolean isWrapped(Command command) {
@@ -221,8 +221,8 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 		lines.addAll(this.commands);
 		lines.removeAll(packed);
 		return Stream
-			.of(lines.stream().map(CommandMetadata::write), PackedKeyCommands.write(packed).stream(),
-					this.unreadable.stream())
+			.of(lines.stream().map(StoredRate::disguise).map(CommandMetadata::write),
+					PackedKeyCommands.write(packed).stream(), this.unreadable.stream())
 			.flatMap(Function.identity())
 			.collect(Collectors.joining("\n"));
 	}

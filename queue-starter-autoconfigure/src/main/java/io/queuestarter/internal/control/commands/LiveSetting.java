@@ -8,6 +8,7 @@ import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.base.names.WrittenRate;
 import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.queue.limits.Limits;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
@@ -23,14 +24,14 @@ public enum LiveSetting {
 	/** Maximum number of records in flight on each instance. */
 	MAX_IN_FLIGHT("max-in-flight", "dispatch.max-in-flight", "a whole number from 1 to 100000"),
 
-	/** Maximum number of records per second. */
-	RATE("rate", "dispatch.rate.", "a whole number of records per second, from 1 to 999999999"),
+	/** Maximum rate of records. */
+	RATE("rate", "dispatch.rate.records", WrittenRate.FORMAT + ", above 0"),
 
 	/** Maximum duration of an attempt. */
 	TIMEOUT("timeout", "timeout", "a duration from 1ms to 1d, as a whole number with one unit, such as 30s"),
 
 	/** Age from which new records go before a backlog. */
-	FRESH_FIRST("fresh-first", "fresh-first.", "'on', 'off', or an age from 1s to 365d, such as 1m");
+	FRESH_FIRST("fresh-first", "fresh-first.after", "'on', 'off', or an age from 1s to 365d, such as 1m");
 
 	/** The value that switches {@link #FRESH_FIRST} off. */
 	public static final String OFF = "off";
@@ -39,14 +40,14 @@ public enum LiveSetting {
 
 	private final String id;
 
-	/** Prefix of the configuration properties that set it. */
-	private final String propertyPrefix;
+	/** The configuration property that sets it. */
+	private final String property;
 
 	private final String allowed;
 
-	LiveSetting(String id, String propertyPrefix, String allowed) {
+	LiveSetting(String id, String property, String allowed) {
 		this.id = id;
-		this.propertyPrefix = propertyPrefix;
+		this.property = property;
 		this.allowed = allowed;
 	}
 
@@ -82,12 +83,15 @@ public enum LiveSetting {
 
 	/**
 	 * Whether a value is valid for this setting.
-	 * @param value a number, a duration in the format of ISO 8601, or {@link #OFF}
+	 * @param value a number, a rate, a duration in the format of ISO 8601, or
+	 * {@link #OFF}
 	 */
 	public boolean accepts(String value) {
 		return switch (this) {
-			case MAX_IN_FLIGHT, RATE ->
-				value.matches("[1-9][0-9]{0,8}") && (this == RATE || Integer.parseInt(value) <= HIGHEST_MAX_IN_FLIGHT);
+			case MAX_IN_FLIGHT -> value.matches("[1-9][0-9]{0,8}") && Integer.parseInt(value) <= HIGHEST_MAX_IN_FLIGHT;
+			case RATE -> WrittenRate.tryParse(value)
+				.filter((rate) -> !rate.isZero() && rate.toString().equals(value))
+				.isPresent();
 			case TIMEOUT -> isBetween(value, Duration.ofMillis(1), Duration.ofDays(1));
 			case FRESH_FIRST -> value.equals(OFF) || isBetween(value, Duration.ofSeconds(1), Duration.ofDays(365));
 		};
@@ -110,7 +114,7 @@ public enum LiveSetting {
 	public @Nullable String of(Limits limits) {
 		return switch (this) {
 			case MAX_IN_FLIGHT -> Integer.toString(limits.maxInFlight());
-			case RATE -> Objects.toString(limits.rate().records(), null);
+			case RATE -> limits.rate().records();
 			case TIMEOUT -> limits.timeout().toString();
 			case FRESH_FIRST -> Objects.toString(limits.freshFirst(), OFF);
 		};
@@ -137,7 +141,7 @@ public enum LiveSetting {
 		}
 		for (LiveSetting setting : of(settings)) {
 			String own = setting.valueIn(changes, lane);
-			String shared = setting.isSetFor(lane, settings) ? null : setting.valueIn(changes, "");
+			String shared = setting.isSetFor(engine) ? null : setting.valueIn(changes, "");
 			if (own != null) {
 				limits = setting.change(limits, own, lane);
 			}
@@ -154,8 +158,9 @@ public enum LiveSetting {
 					limits.rateOwner(), limits.freshFirst());
 			case TIMEOUT -> new Limits(limits.maxInFlight(), Duration.parse(value), limits.rate(), limits.rateOwner(),
 					limits.freshFirst());
-			case RATE -> new Limits(limits.maxInFlight(), limits.timeout(),
-					new QueueProperties.Rate(Integer.valueOf(value), limits.rate().size(), limits.rate().scope()),
+			case RATE -> new Limits(
+					limits.maxInFlight(), limits.timeout(), new QueueProperties.Rate(value, limits.rate().size(),
+							limits.rate().cost(), limits.rate().costHeader(), limits.rate().scope()),
 					rateOwner, limits.freshFirst());
 			case FRESH_FIRST -> new Limits(limits.maxInFlight(), limits.timeout(), limits.rate(), limits.rateOwner(),
 					value.equals(OFF) ? null : Duration.parse(value));
@@ -171,11 +176,9 @@ public enum LiveSetting {
 	}
 
 	/** Whether the configuration gives a lane a value of its own. */
-	private boolean isSetFor(String lane, QueueSettings settings) {
-		return settings.origins()
-			.keySet()
-			.stream()
-			.anyMatch((name) -> name.startsWith("lanes.named." + lane + "." + this.propertyPrefix));
+	private boolean isSetFor(LaneEngine engine) {
+		return (this == RATE) ? !engine.settings().rateOwner().isEmpty()
+				: engine.settings().origins().containsKey("lanes.named." + engine.lane() + "." + this.property);
 	}
 
 }

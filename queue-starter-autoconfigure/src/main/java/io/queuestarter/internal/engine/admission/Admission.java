@@ -136,7 +136,7 @@ public final class Admission {
 		// A lane that is not served here has no index. Any lane will do for its records,
 		// because ForeignLaneRule stops them.
 		Lane lane = this.lanes.get(Math.max(0, delivery.context().index()));
-		lane.assignTenant(delivery, record);
+		lane.readHeaders(delivery, record);
 		for (Rule rule : Objects.requireNonNull(this.rules.get(delivery.range().role().kind()))) {
 			AdmissionDecision decision = rule.check(delivery, record, lane);
 			if (decision != null) {

@@ -28,10 +28,11 @@ import io.queuestarter.internal.engine.waiting.Routes;
  * @param tenantSurplus finds the records that a tenant must move to the side topic, or
  * {@code null} without {@code tenant-header} or with ordering
  * @param maxAge ends records that are too old, or {@code null} without {@code max-age}
+ * @param costs reads the costs of records, or {@code null} without {@code rate.cost}
  */
 public record Lane(Dispatcher<Delivery> dispatcher, Circuits circuits, ParkedRecords parkedRecords, Routes routes,
 		Settler settler, Duration timeout, @Nullable String sharingHeader, boolean hasTenants,
-		@Nullable TenantSurplus tenantSurplus, @Nullable MaxAgeRule maxAge) {
+		@Nullable TenantSurplus tenantSurplus, @Nullable MaxAgeRule maxAge, @Nullable RecordCosts costs) {
 
 	/**
 	 * Whether an operator or an outage keeps all its records from starting, so that
@@ -41,8 +42,11 @@ public record Lane(Dispatcher<Delivery> dispatcher, Circuits circuits, ParkedRec
 		return this.dispatcher.isPaused() || this.circuits.isPausedForAll();
 	}
 
-	/** Sets the tenant of a record that was just polled, from its header. */
-	void assignTenant(Delivery delivery, ConsumerRecord<?, ?> record) {
+	/** Sets cost and tenant of a record that was just polled, from its headers. */
+	void readHeaders(Delivery delivery, ConsumerRecord<?, ?> record) {
+		if (this.costs != null && delivery.context().isServed()) {
+			delivery.setCost(this.costs.of(record));
+		}
 		if (this.sharingHeader != null) {
 			String tenant = LenientHeaders.text(record.headers(), this.sharingHeader);
 			delivery.tenant(Objects.requireNonNullElse(tenant, ""), this.hasTenants);

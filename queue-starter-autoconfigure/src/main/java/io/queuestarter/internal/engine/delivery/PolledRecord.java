@@ -61,6 +61,9 @@ public abstract class PolledRecord {
 	/** Set once by the consumer thread, before the delivery is dispatched. */
 	private @Nullable String tenant;
 
+	/** Set once, before the delivery is dispatched. */
+	private float cost;
+
 	/** Consumer thread only. */
 	private boolean isDeferrable;
 
@@ -225,6 +228,17 @@ public abstract class PolledRecord {
 	/** Bytes of memory that the content takes. */
 	public int size() {
 		return this.size;
+	}
+
+	/**
+	 * What each attempt counts towards {@code dispatch.rate.cost}; 0 without that limit.
+	 */
+	public float cost() {
+		return this.cost;
+	}
+
+	public void setCost(float cost) {
+		this.cost = cost;
 	}
 
 	/**

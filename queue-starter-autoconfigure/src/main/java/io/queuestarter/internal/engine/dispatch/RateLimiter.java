@@ -3,15 +3,20 @@ package io.queuestarter.internal.engine.dispatch;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 /**
- * A token bucket that limits how many tasks, and how many bytes, one or several
- * {@link Dispatcher}s start per second. Each start is deducted from a balance, and
- * {@link #refill} adds to it. At 200 tasks a second, a refill after 100 ms adds 20, and
- * the balance is capped at 50. <em>Thread-safe.</em>
+ * A token bucket that limits how many tasks, how many bytes and how much cost one or
+ * several {@link Dispatcher}s start per second. Each start is deducted from a balance,
+ * and {@link #refill} adds to it. At 200 tasks a second, a refill after 100 ms adds 20,
+ * and the balance is capped at 50.
+ * <p>
+ * The next task starts as soon as any bytes and cost are left, and those after it wait
+ * until its debt is paid. So a costly task keeps its turn, and starts even if it costs
+ * more than a balance can hold. <em>Thread-safe.</em>
  */
 /*
  * Each dispatcher checks and deducts under its own lock, so two dispatchers may both take
@@ -25,6 +30,8 @@ public final class RateLimiter<T> {
 	 */
 	private static final double BURST_SECONDS = 0.25;
 
+	private static final double MAX_FOR_ONE_TASK = Math.nextDown(2.0);
+
 	private static final double NANOS_PER_SECOND = 1_000_000_000;
 
 	/** Those that it limits. They add and remove themselves. */
@@ -34,14 +41,26 @@ public final class RateLimiter<T> {
 
 	private final ToLongFunction<? super T> sizeOf;
 
+	private final ToDoubleFunction<? super T> costOf;
+
 	/** Number of tasks that may start now. */
 	private final Balance tasks = new Balance();
 
 	/** Bytes that may start now; below 0 after a large task. */
 	private final Balance bytes = new Balance();
 
+	/** Cost that may start now; below 0 after a costly task. */
+	private final Balance cost = new Balance();
+
+	/** Volatile; whether bytes or cost were used up before the last refill. */
+	private volatile boolean wasInDebt;
+
 	@GuardedBy("this")
 	private long filledNanos;
+
+	/** Whether a refill has had a share of the rate. */
+	@GuardedBy("this")
+	private boolean hasBegun;
 
 	/** The dispatcher that goes first after the next refill. */
 	@GuardedBy("this")
@@ -65,11 +84,19 @@ public final class RateLimiter<T> {
 	/**
 	 * Creates a limiter. No task starts before the first refill.
 	 * @param sizeOf size of a task in bytes
+	 * @param costOf cost of a task, which must not change
 	 */
-	public RateLimiter(Rate rate, ToLongFunction<? super T> sizeOf, long nowNanos) {
+	public RateLimiter(Rate rate, ToLongFunction<? super T> sizeOf, ToDoubleFunction<? super T> costOf, long nowNanos) {
 		this.rate = rate;
 		this.sizeOf = sizeOf;
+		this.costOf = costOf;
 		this.filledNanos = nowNanos;
+	}
+
+	/** Takes over the unpaid bytes and cost of the limiter that this one replaces. */
+	public void takeDebtsOf(RateLimiter<T> former) {
+		this.bytes.add(former.bytes.get(), 0);
+		this.cost.add(former.cost.get(), 0);
 	}
 
 	/**
@@ -89,7 +116,19 @@ public final class RateLimiter<T> {
 
 	/** Number of tasks that may start now. */
 	int available() {
-		return (this.bytes.get() > 0) ? (int) Math.max(0, Math.min(Integer.MAX_VALUE, this.tasks.get())) : 0;
+		return isInDebt() ? 0 : (int) Math.max(0, Math.min(Integer.MAX_VALUE, this.tasks.get()));
+	}
+
+	private boolean isInDebt() {
+		return this.bytes.get() <= 0 || this.cost.get() <= 0;
+	}
+
+	/**
+	 * Whether bytes or cost have just run out, so that fewer tasks may start than
+	 * {@link #available()} says.
+	 */
+	boolean wasInDebt() {
+		return this.wasInDebt;
 	}
 
 	void started(T task) {
@@ -103,14 +142,17 @@ public final class RateLimiter<T> {
 	private void add(int count, T task) {
 		this.tasks.add(count, Double.MAX_VALUE);
 		this.bytes.add((double) count * this.sizeOf.applyAsLong(task), Double.MAX_VALUE);
+		this.cost.add(count * this.costOf.applyAsDouble(task), Double.MAX_VALUE);
 	}
 
 	/**
 	 * Adds the rate of the time since the last refill, and starts waiting tasks. Call it
 	 * several times a second.
 	 * @param share this instance's fraction of the rate, from 0 to 1
+	 * @param epochMillis the time of day
 	 */
-	public void refill(double share, long nowNanos) {
+	public void refill(double share, long nowNanos, long epochMillis) {
+		begin(share, nowNanos, epochMillis);
 		List<Dispatcher<T>> all = List.copyOf(this.dispatchers);
 		int first = fill(share, nowNanos, all.stream().anyMatch((each) -> each.waiting() > 0 && !each.isPaused()));
 		// The empty change makes each dispatcher start workers for the new balance.
@@ -121,28 +163,57 @@ public final class RateLimiter<T> {
 	}
 
 	/**
+	 * Begins with the part of a task that a limiter would have if it had run since 1970.
+	 * So at one task an hour, each process starts its first at the same minute of the
+	 * hour. With an empty balance, frequent restarts would let none start, and with a
+	 * full one too many.
+	 */
+	private synchronized void begin(double share, long nowNanos, long epochMillis) {
+		double perSecond = this.rate.records() * share;
+		if (!this.hasBegun && perSecond > 0 && perSecond < 1) {
+			double sinceEpoch = epochMillis / 1000.0 - (nowNanos - this.filledNanos) / NANOS_PER_SECOND;
+			this.tasks.fill((sinceEpoch * perSecond) % 1, 1);
+		}
+		this.hasBegun |= share > 0;
+	}
+
+	/**
 	 * Refills the balances, and returns the index of the dispatcher that goes first. That
 	 * index advances only if an empty balance now allows a start, so that no dispatcher
 	 * loses its turn to a refill that allows none.
 	 */
 	private synchronized int fill(double share, long nowNanos, boolean hasWaitingTasks) {
 		boolean wasEmpty = available() == 0;
+		// Bytes and cost that were spent in advance are demand, too.
+		boolean isNeeded = hasWaitingTasks || this.bytes.get() < 0 || this.cost.get() < 0;
+		this.wasInDebt = isInDebt();
 		double seconds = Math.max(0, nowNanos - this.filledNanos) / NANOS_PER_SECOND;
 		this.filledNanos = Math.max(this.filledNanos, nowNanos);
-		double usedTasks = this.tasks.fill(this.rate.records() * (share * seconds),
-				maxBalance(this.rate.records(), share));
-		double usedBytes = this.bytes.fill(this.rate.bytes() * (share * seconds), maxBalance(this.rate.bytes(), share));
+		double usedTasks = this.tasks.fill(this.rate.records() * (share * seconds), maxTasks(share));
+		double usedBytes = this.bytes.fill(this.rate.bytes() * (share * seconds), burst(this.rate.bytes(), share));
+		double usedCost = this.cost.fill(this.rate.cost() * (share * seconds), burst(this.rate.cost(), share));
 		this.watchedSeconds += seconds;
-		this.waitedSeconds += (wasEmpty && hasWaitingTasks) ? seconds : 0;
-		this.usedSeconds += Math.max(usedTasks / this.rate.records(), usedBytes / this.rate.bytes());
+		this.waitedSeconds += (wasEmpty && isNeeded) ? seconds : 0;
+		this.usedSeconds += Math.max(usedTasks / this.rate.records(),
+				Math.max(usedBytes / this.rate.bytes(), usedCost / this.rate.cost()));
 		if (wasEmpty && available() > 0) {
 			this.turn = (this.turn + 1) % Math.max(1, this.dispatchers.size());
 		}
 		return this.turn;
 	}
 
-	private static double maxBalance(double perSecond, double share) {
-		return Math.max(1, perSecond * share * BURST_SECONDS);
+	/**
+	 * A low rate saves one task, and what the last refill has added beyond it. Otherwise
+	 * each task would wait for the next refill, and 3 a second would be 2.5.
+	 */
+	private double maxTasks(double share) {
+		double burst = burst(this.rate.records(), share);
+		return Math.max(burst, Math.min(1 + burst, MAX_FOR_ONE_TASK));
+	}
+
+	/** It is above zero, so that an instance that loses its share can use its rest. */
+	private static double burst(double perSecond, double share) {
+		return Math.max(Double.MIN_NORMAL, perSecond * share * BURST_SECONDS);
 	}
 
 	/**
@@ -150,8 +221,9 @@ public final class RateLimiter<T> {
 	 *
 	 * @param records number of tasks; {@link Double#MAX_VALUE} for no limit
 	 * @param bytes their size; {@link Double#MAX_VALUE} for no limit
+	 * @param cost their cost; {@link Double#MAX_VALUE} for no limit
 	 */
-	public record Rate(double records, double bytes) {
+	public record Rate(double records, double bytes, double cost) {
 
 	}
 

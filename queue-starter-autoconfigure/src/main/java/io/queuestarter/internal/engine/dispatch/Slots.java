@@ -77,7 +77,8 @@ final class Slots<T> {
 
 	/** Whether the rate runs out before the slots do. */
 	boolean isRateScarcer() {
-		return available() < unused();
+		RateLimiter<T> limiter = this.rateLimiter;
+		return available() < unused() || (limiter != null && limiter.wasInDebt());
 	}
 
 	/** Number of slots that may be occupied now. */

@@ -21,6 +21,7 @@ import io.queuestarter.internal.engine.admission.Lane;
 import io.queuestarter.internal.engine.admission.LetterTurns;
 import io.queuestarter.internal.engine.admission.MaxAgeRule;
 import io.queuestarter.internal.engine.admission.ProcessedRecords;
+import io.queuestarter.internal.engine.admission.RecordCosts;
 import io.queuestarter.internal.engine.admission.StartCheck;
 import io.queuestarter.internal.engine.admission.TenantSurplus;
 import io.queuestarter.internal.engine.admission.WaitTimes;
@@ -203,7 +204,8 @@ public final class LaneEngine {
 		this.parts = new Lane(this.dispatcher, this.circuits, this.parkedRecords, routes, this.settler,
 				settings.properties().timeout(), settings.properties().sharingHeader(),
 				settings.properties().dispatch().tenantHeader() != null,
-				TenantSurplus.of(settings.properties(), this.dispatcher, runtime.time()), maxAge);
+				TenantSurplus.of(settings.properties(), this.dispatcher, runtime.time()), maxAge,
+				RecordCosts.of(settings.properties().dispatch().rate(), time));
 		this.keyDirectives = new KeyDirectives(this.settler.interventions(), routes, this.parkedRecords,
 				copyWriter.journal(), time);
 		this.letterTurns = (order != null) ? new LetterTurns(order, this.parts) : null;

@@ -13,6 +13,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 import io.queuestarter.internal.engine.admission.KeyOutcome;
@@ -31,6 +32,18 @@ class CommandMetadataTests {
 			Command command = new Command(Command.Action.PAUSE, target, Instant.EPOCH, null, "ops", "");
 			assertThat(Command.targetOf(command.id())).isEqualTo(target);
 		}
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "50, INC-7, 50, INC-7", "30/m, INC-7, 1, %2830%2Fm%29+INC-7", "2.5, '', 2, %282.5%29+",
+			"1, (30/m) before, 1, %281%29+%2830%2Fm%29+before" })
+	void rateIsStoredWithAWholeNumberForRelease7(String rate, String reason, String whole, String storedReason) {
+		CommandMetadata metadata = CommandMetadata.emptyOf("billing")
+			.with(List.of(new Command(Command.Action.LIMIT, "eu/rate", Instant.EPOCH, null, "ops", reason, rate)));
+
+		assertThat(metadata.text(false))
+			.endsWith("RETRY LIMIT+" + whole + "+eu%2Frate 1970-01-01T00%3A00%3A00Z  ops " + storedReason);
+		assertThat(read(metadata.text(false))).isEqualTo(metadata);
 	}
 
 	@Test

@@ -198,7 +198,7 @@ final class FailingService {
 				() -> {
 				});
 		this.unblocker = Unblockers.unordered(new Lane(this.dispatcher, this.circuits, parkedRecords, routes,
-				this.settler, Duration.ofSeconds(30), null, false, null, null), this.clock);
+				this.settler, Duration.ofSeconds(30), null, false, null, null, null), this.clock);
 		this.intake.setStrategies(this.unblocker.strategies());
 		for (String topic : List.of(TOPIC, TOPIC + "-retry")) {
 			IntStream.range(0, PARTITIONS)

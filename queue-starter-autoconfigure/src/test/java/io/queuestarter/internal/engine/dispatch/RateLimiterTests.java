@@ -5,12 +5,16 @@ import java.util.Collections;
 import java.util.Deque;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.engine.dispatch.RateLimiter.Rate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 class RateLimiterTests {
+
+	private static final double ANY = Double.MAX_VALUE;
 
 	private final Deque<Runnable> workers = new ArrayDeque<>();
 
@@ -20,7 +24,7 @@ class RateLimiterTests {
 
 	@Test
 	void tasksStartAtTheRateAndUnusedTimeIsSavedBriefly() {
-		RateLimiter<Integer> throttle = throttle(new Rate(100, Double.MAX_VALUE), 1000);
+		RateLimiter<Integer> throttle = throttle(new Rate(100, ANY, ANY), 1000);
 
 		assertThat(startedAfter(throttle, 1, 0)).as("at first").isZero();
 		assertThat(startedAfter(throttle, 1, 100)).isEqualTo(10);
@@ -32,7 +36,7 @@ class RateLimiterTests {
 
 	@Test
 	void slowRateStillLetsOneTaskStart() {
-		RateLimiter<Integer> throttle = throttle(new Rate(1, Double.MAX_VALUE), 10);
+		RateLimiter<Integer> throttle = throttle(new Rate(1, ANY, ANY), 10);
 
 		assertThat(startedAfter(throttle, 1, 500)).isZero();
 		assertThat(startedAfter(throttle, 1, 500)).isOne();
@@ -40,11 +44,35 @@ class RateLimiterTests {
 
 	@Test
 	void largeTaskStartsAndIsPaidForLater() {
-		RateLimiter<Integer> throttle = throttle(new Rate(Double.MAX_VALUE, 10), 10);
+		RateLimiter<Integer> throttle = throttle(new Rate(ANY, 10, ANY), 10);
 
 		assertThat(startedAfter(throttle, 1, 100)).as("one byte is enough for a task of 20").isOne();
 		assertThat(startedAfter(throttle, 1, 1_900)).isZero();
 		assertThat(startedAfter(throttle, 1, 100)).isOne();
+	}
+
+	@ParameterizedTest
+	@ValueSource(doubles = { 0.3, 3, 4.5, 7 })
+	void lowRateLosesNothingBetweenRefills(double rate) {
+		RateLimiter<Integer> throttle = throttle(new Rate(rate, ANY, ANY), 1000);
+
+		for (int refill = 0; refill < 1001; refill++) {
+			startedAfter(throttle, 1, 100);
+		}
+
+		assertThat(this.started).isEqualTo((int) (rate * 100));
+	}
+
+	@Test
+	void debtOfCostOutlivesAChangedRate() {
+		RateLimiter<Integer> former = throttle(new Rate(100, ANY, 10), 1);
+		assertThat(startedAfter(former, 1, 100)).isOne();
+
+		RateLimiter<Integer> next = throttle(new Rate(50, ANY, 10), 1);
+		next.takeDebtsOf(former);
+
+		assertThat(startedAfter(next, 1, 1_700)).isZero();
+		assertThat(startedAfter(next, 1, 200)).isOne();
 	}
 
 	private RateLimiter<Integer> throttle(Rate rate, int tasks) {
@@ -53,7 +81,7 @@ class RateLimiterTests {
 			return true;
 		}, () -> {
 		});
-		RateLimiter<Integer> throttle = new RateLimiter<>(rate, (task) -> task, 0);
+		RateLimiter<Integer> throttle = new RateLimiter<>(rate, (task) -> task, (task) -> task, 0);
 		dispatcher.limitRate(throttle);
 		dispatcher.open(0).submit(Collections.nCopies(tasks, 20));
 		return throttle;
@@ -62,7 +90,7 @@ class RateLimiterTests {
 	private int startedAfter(RateLimiter<Integer> throttle, double share, int millis) {
 		int before = this.started;
 		this.nowNanos += millis * 1_000_000L;
-		throttle.refill(share, this.nowNanos);
+		throttle.refill(share, this.nowNanos, this.nowNanos / 1_000_000);
 		while (!this.workers.isEmpty()) {
 			this.workers.remove().run();
 		}

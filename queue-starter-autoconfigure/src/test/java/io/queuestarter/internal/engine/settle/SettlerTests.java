@@ -645,7 +645,7 @@ class SettlerTests {
 		passTime(Duration.ofMillis(100));
 		assertThat(delivery.state()).isEqualTo(DeliveryState.QUEUED);
 		PartitionUnblocker unblocker = Unblockers.unordered(new Lane(this.dispatcher, this.circuits, this.parkedRecords,
-				this.routes, this.settler, Duration.ofSeconds(30), null, false, null, null), this.clock);
+				this.routes, this.settler, Duration.ofSeconds(30), null, false, null, null, null), this.clock);
 		this.range.ranges().setBacklogs(unblocker.strategies().open(this.range, Progress.UNKNOWN));
 
 		passTime(Duration.ofSeconds(1));

@@ -4,6 +4,8 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.DoubleSupplier;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -11,6 +13,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.TimeSource;
+import io.queuestarter.internal.base.names.WrittenRate;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.dispatch.RateLimiter;
@@ -18,12 +21,18 @@ import io.queuestarter.setting.QueueProperties.Rate;
 import io.queuestarter.setting.QueueProperties.Scope;
 
 /**
- * The rate limiters of one queue, in records and bytes per second. Lanes share a limiter
- * unless they set their own rate. A rate for the whole consumer group is divided among
- * the instances by their share of the partitions, and they lend each other what they do
- * not use. <em>Thread-safe.</em>
+ * The rate limiters of one queue, in records, bytes and cost per second. Lanes share a
+ * limiter unless they set their own rate. A rate for the whole consumer group is divided
+ * among the instances by their share of the partitions, and they lend each other what
+ * they do not use. <em>Thread-safe.</em>
  */
 public final class Rates {
+
+	/**
+	 * Each lane asks for refills, and a refill visits all lanes that share the limiter.
+	 * So with thousands of lanes, most requests must be dropped.
+	 */
+	private static final long MIN_REFILL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
 	/** Volatile; replaced under this object's lock. */
 	private volatile Map<Dispatcher<Delivery>, Limit> limits = Map.of();
@@ -47,7 +56,7 @@ public final class Rates {
 	 * null if the lane has no rate
 	 */
 	public synchronized @Nullable Runnable limit(Dispatcher<Delivery> dispatcher, Limits lane) {
-		Limit limit = (lane.rate().records() != null || lane.rate().size() != null) ? limitOf(lane) : null;
+		Limit limit = lane.rate().applies() ? limitOf(lane) : null;
 		Map<Dispatcher<Delivery>, Limit> changed = new LinkedHashMap<>(this.limits);
 		changed.compute(dispatcher, (same, before) -> limit);
 		this.limits = changed;
@@ -61,24 +70,39 @@ public final class Rates {
 	 */
 	private Limit limitOf(Limits lane) {
 		Rate rate = lane.rate();
-		RateLimiter.Rate maxRate = new RateLimiter.Rate((rate.records() != null) ? rate.records() : Double.MAX_VALUE,
-				(rate.size() != null) ? rate.size().toBytes() : Double.MAX_VALUE);
-		List<Limit> owned = this.limits.values()
-			.stream()
-			.filter((limit) -> limit.lane().equals(lane.rateOwner()))
-			.toList();
+		RateLimiter.Rate maxRate = new RateLimiter.Rate(perSecond(rate.records()),
+				(rate.size() != null) ? rate.size().toBytes() : Double.MAX_VALUE, perSecond(rate.cost()));
+		Limit former = null;
+		for (Limit limit : this.limits.values()) {
+			if (limit.lane().equals(lane.rateOwner())) {
+				if (limit.rate().equals(maxRate) && limit.scope() == rate.scope()) {
+					return limit;
+				}
+				former = limit;
+			}
+		}
+		long now = this.time.nanoTime();
+		RateLimiter<Delivery> limiter = new RateLimiter<>(maxRate, Delivery::size, Delivery::cost, now);
+		if (former != null) {
+			limiter.takeDebtsOf(former.limiter());
+		}
 		// Loans stay valid if the rate changes.
-		RateShare loans = owned.isEmpty() ? new RateShare() : owned.get(0).loans();
-		return owned.stream()
-			.filter((limit) -> limit.rate().equals(rate))
-			.findAny()
-			.orElseGet(() -> new Limit(rate, lane.rateOwner(),
-					new RateLimiter<>(maxRate, Delivery::size, this.time.nanoTime()), loans));
+		return new Limit(maxRate, rate.scope(), lane.rateOwner(), limiter,
+				(former != null) ? former.loans() : new RateShare(), new AtomicLong(now));
+	}
+
+	private static double perSecond(@Nullable String rate) {
+		return (rate != null) ? WrittenRate.parse(rate).perSecond() : Double.MAX_VALUE;
 	}
 
 	private void refill(Limit limit) {
 		long now = this.time.nanoTime();
-		limit.limiter().refill(limit.isGroupWide() ? limit.loans().currentPart(this.share.getAsDouble(), now) : 1, now);
+		long due = limit.refillNanos().get();
+		if (now - due >= 0 && limit.refillNanos().compareAndSet(due, now + MIN_REFILL_NANOS)) {
+			limit.limiter()
+				.refill(limit.isGroupWide() ? limit.loans().currentPart(this.share.getAsDouble(), now) : 1, now,
+						this.time.now().toEpochMilli());
+		}
 	}
 
 	private Stream<Limit> groupWideLimits() {
@@ -125,12 +149,14 @@ public final class Rates {
 
 	/**
 	 * A rate with its limiter. {@code lane} is the lane that owns the rate, or empty for
-	 * the rate of the whole queue.
+	 * the rate of the whole queue. {@code refillNanos} is the earliest time of the next
+	 * refill.
 	 */
-	private record Limit(Rate rate, String lane, RateLimiter<Delivery> limiter, RateShare loans) {
+	private record Limit(RateLimiter.Rate rate, Scope scope, String lane, RateLimiter<Delivery> limiter,
+			RateShare loans, AtomicLong refillNanos) {
 
 		boolean isGroupWide() {
-			return this.rate.scope() == Scope.GROUP;
+			return this.scope == Scope.GROUP;
 		}
 
 	}
