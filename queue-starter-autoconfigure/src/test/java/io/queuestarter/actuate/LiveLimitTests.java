@@ -74,8 +74,7 @@ class LiveLimitTests {
 			String[] parts = bad.split(" ");
 			assertThat(limit(http, parts[0], parts[1]).status()).as(bad).isEqualTo(400);
 		}
-		assertThat(
-				http.post(QUEUE + "/rate", Map.of("value", new BigDecimal("1.500"), "reason", "INC-7")).body())
+		assertThat(http.post(QUEUE + "/rate", Map.of("value", new BigDecimal("1.500"), "reason", "INC-7")).body())
 			.contains("separator for thousands", "write 1500");
 		assertThat(http.post(QUEUE + "/rate", Map.of("value", 5)).at("/detail")).contains("'reason' is missing");
 		assertThat(http.post(QUEUE + "/rate", Map.of("value", 5, "reason", "x", "target", "test")).at("/detail"))

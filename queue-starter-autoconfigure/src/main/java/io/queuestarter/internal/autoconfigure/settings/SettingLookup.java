@@ -10,6 +10,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -72,6 +73,14 @@ final class SettingLookup {
 	/** Resolves placeholders and SpEL in the attributes of the annotation. */
 	private final UnaryOperator<String> expressionResolver;
 
+	private final KeyOrigins keyOrigins;
+
+	/**
+	 * The origins of the values that are not those of a lane, by level and key. All lanes
+	 * share them, because the text of {@code lanes.named} grows with their number.
+	 */
+	private final Map<List<Object>, Origin> inherited;
+
 	private final Map<String, Origin> origins = new LinkedHashMap<>();
 
 	private final Map<String, Object> values = new HashMap<>();
@@ -91,6 +100,8 @@ final class SettingLookup {
 		this.properties = properties;
 		this.environment = environment;
 		this.expressionResolver = expressionResolver;
+		this.keyOrigins = new KeyOrigins(environment);
+		this.inherited = new HashMap<>();
 		this.queue = this;
 		this.lane = null;
 		this.laneProperties = null;
@@ -103,6 +114,8 @@ final class SettingLookup {
 		this.properties = queue.properties;
 		this.environment = queue.environment;
 		this.expressionResolver = queue.expressionResolver;
+		this.keyOrigins = queue.keyOrigins;
+		this.inherited = queue.inherited;
 		this.queue = queue;
 		this.lane = lane;
 		this.laneProperties = laneProperties;
@@ -220,15 +233,21 @@ final class SettingLookup {
 		for (Level level : Level.values()) {
 			Object value = valueAt(level, setting);
 			if (value != null && !(key.equals(DLQ_TOPIC) && isNone(value))) {
-				recordOrigin(key, value, source(level, setting));
-				return (level == Level.LANE)
-						? this.queue.recordOrigin(LANES + this.lane + "." + key, value, source(level, setting)) : value;
+				this.origins.put(key, originOf(level, setting, value));
+				return value;
 			}
 			if (key.equals(DLQ_ENABLED) && hasNoDeadLetterTopic(level)) {
 				return recordOrigin(key, false, source(level, keyOf(DLQ_TOPIC)));
 			}
 		}
 		return (builtIn != null) ? recordOrigin(key, builtIn, Origin.BUILT_IN) : null;
+	}
+
+	private Origin originOf(Level level, SettingKey setting, Object value) {
+		Supplier<Origin> origin = () -> new Origin(SettingKey.text(value), source(level, setting));
+		return (level == Level.LANE)
+				? origins().computeIfAbsent(LANES + this.lane + "." + setting.name(), (key) -> origin.get())
+				: this.inherited.computeIfAbsent(List.of(level, setting.name()), (key) -> origin.get());
 	}
 
 	/**
@@ -293,14 +312,13 @@ final class SettingLookup {
 
 	private String source(Level level, SettingKey setting) {
 		return switch (level) {
-			case LANE -> KeyOrigins.of(lanePropertyName(setting.name()), this.environment);
-			case QUEUE -> KeyOrigins.of(queuePropertyName(setting.name()), this.environment);
+			case LANE -> this.keyOrigins.of(lanePropertyName(setting.name()));
+			case QUEUE -> this.keyOrigins.of(queuePropertyName(setting.name()));
 			case ANNOTATION -> (adopted() != null) ? "the adopted @KafkaListener on " + this.definition.methodName()
 					: (letters() != null) ? "@QueueDeadLetterListener on " + this.definition.methodName()
 							: (this.definition.settings() != null) ? this.definition.methodName()
 									: describeAttribute(setting.definition().attribute());
-			case DEFAULTS ->
-				KeyOrigins.of(VariableNames.ROOT.append("defaults").append(setting.name()), this.environment);
+			case DEFAULTS -> this.keyOrigins.of(VariableNames.ROOT.append("defaults").append(setting.name()));
 		};
 	}
 

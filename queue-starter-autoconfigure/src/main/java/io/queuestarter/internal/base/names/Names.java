@@ -3,12 +3,15 @@ package io.queuestarter.internal.base.names;
 import java.util.Collection;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * Compares the names of queues and lanes as they are written in different places.
  * {@code trip-billing}, {@code tripBilling} and {@code TRIP_BILLING} are the same name.
  */
 public final class Names {
+
+	private static final Pattern SEPARATORS = Pattern.compile("[^\\p{L}\\p{N}]");
 
 	private Names() {
 	}
@@ -18,7 +21,7 @@ public final class Names {
 	 * lower case.
 	 */
 	public static String fold(String name) {
-		return name.replaceAll("[^\\p{L}\\p{N}]", "").toLowerCase(Locale.ROOT);
+		return SEPARATORS.matcher(name).replaceAll("").toLowerCase(Locale.ROOT);
 	}
 
 	/**
