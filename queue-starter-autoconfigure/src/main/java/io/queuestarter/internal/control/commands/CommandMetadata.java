@@ -186,7 +186,8 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 		Command command = new Command(action, parts[2], line.since(), line.until(), line.by(), line.reason(),
 				parts[1].isEmpty() ? null : parts[1]);
 		return (isWrapped(command) && !action.concernsTenant()
-				&& (command.action() != Command.Action.LIMIT || LiveSetting.isValid(command))) ? StoredRate.restore(command) : null;
+				&& (command.action() != Command.Action.LIMIT || LiveSetting.isValid(command)))
+						? StoredRate.restore(command) : null;
 	}
 
 	private static boolean isWrapped(Command command) {

@@ -93,6 +93,11 @@ public final class RateLimiter<T> {
 		this.filledNanos = nowNanos;
 	}
 
+	/** Whether it limits any dispatcher. */
+	public boolean isInUse() {
+		return !this.dispatchers.isEmpty();
+	}
+
 	/** Takes over the unpaid bytes and cost of the limiter that this one replaces. */
 	public void takeDebtsOf(RateLimiter<T> former) {
 		this.bytes.add(former.bytes.get(), 0);

@@ -139,7 +139,7 @@ public final class HeapShares {
 	 */
 	int maxInFlight(QueueSettings lane) {
 		int configured = lane.properties().dispatch().maxInFlight();
-		return lane.isDefault("dispatch.max-in-flight")
+		return (isPushQueue(lane) && lane.isDefault("dispatch.max-in-flight"))
 				? (int) Math.min(configured, Math.max(MIN_IN_FLIGHT, requestBytes(lane) / REQUEST_BYTES)) : configured;
 	}
 

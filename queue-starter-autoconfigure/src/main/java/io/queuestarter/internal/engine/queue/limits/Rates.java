@@ -1,15 +1,16 @@
 package io.queuestarter.internal.engine.queue.limits;
 
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.DoubleSupplier;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.TimeSource;
@@ -34,8 +35,11 @@ public final class Rates {
 	 */
 	private static final long MIN_REFILL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-	/** Volatile; replaced under this object's lock. */
-	private volatile Map<Dispatcher<Delivery>, Limit> limits = Map.of();
+	/** The latest limit of each owner; changed under this object's lock. */
+	private final Map<String, Limit> limits = new ConcurrentSkipListMap<>();
+
+	@GuardedBy("this")
+	private final Map<Dispatcher<Delivery>, @Nullable Limit> ofLanes = new HashMap<>();
 
 	private final DoubleSupplier share;
 
@@ -57,10 +61,11 @@ public final class Rates {
 	 */
 	public synchronized @Nullable Runnable limit(Dispatcher<Delivery> dispatcher, Limits lane) {
 		Limit limit = lane.rate().applies() ? limitOf(lane) : null;
-		Map<Dispatcher<Delivery>, Limit> changed = new LinkedHashMap<>(this.limits);
-		changed.compute(dispatcher, (same, before) -> limit);
-		this.limits = changed;
 		dispatcher.limitRate((limit != null) ? limit.limiter() : null);
+		Limit before = this.ofLanes.put(dispatcher, limit);
+		if (before != null && !before.limiter().isInUse()) {
+			this.limits.remove(before.lane(), before);
+		}
 		return (limit != null) ? () -> refill(limit) : null;
 	}
 
@@ -72,14 +77,9 @@ public final class Rates {
 		Rate rate = lane.rate();
 		RateLimiter.Rate maxRate = new RateLimiter.Rate(perSecond(rate.records()),
 				(rate.size() != null) ? rate.size().toBytes() : Double.MAX_VALUE, perSecond(rate.cost()));
-		Limit former = null;
-		for (Limit limit : this.limits.values()) {
-			if (limit.lane().equals(lane.rateOwner())) {
-				if (limit.rate().equals(maxRate) && limit.scope() == rate.scope()) {
-					return limit;
-				}
-				former = limit;
-			}
+		Limit former = this.limits.get(lane.rateOwner());
+		if (former != null && former.rate().equals(maxRate) && former.scope() == rate.scope()) {
+			return former;
 		}
 		long now = this.time.nanoTime();
 		RateLimiter<Delivery> limiter = new RateLimiter<>(maxRate, Delivery::size, Delivery::cost, now);
@@ -87,8 +87,10 @@ public final class Rates {
 			limiter.takeDebtsOf(former.limiter());
 		}
 		// Loans stay valid if the rate changes.
-		return new Limit(maxRate, rate.scope(), lane.rateOwner(), limiter,
+		Limit limit = new Limit(maxRate, rate.scope(), lane.rateOwner(), limiter,
 				(former != null) ? former.loans() : new RateShare(), new AtomicLong(now));
+		this.limits.put(limit.lane(), limit);
+		return limit;
 	}
 
 	private static double perSecond(@Nullable String rate) {
@@ -106,7 +108,7 @@ public final class Rates {
 	}
 
 	private Stream<Limit> groupWideLimits() {
-		return this.limits.values().stream().filter(Limit::isGroupWide).distinct();
+		return this.limits.values().stream().filter(Limit::isGroupWide);
 	}
 
 	/**
