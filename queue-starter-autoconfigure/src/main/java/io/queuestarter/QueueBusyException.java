@@ -9,6 +9,10 @@ import org.jspecify.annotations.Nullable;
  * The record is processed again after the delay, and the attempt does not count. The
  * queue processes fewer records at a time until the service keeps up.
  * <p>
+ * With {@code dispatch.tenant-header}, no other record of the tenant starts during the
+ * delay either. A delay of zero holds no other record, which suits a service that limits
+ * only its concurrent calls.
+ * <p>
  * If a service refuses a record for more than ten minutes, that counts as an outage.
  *
  * @since 0.1.0

@@ -61,10 +61,10 @@ class ArchitectureTests {
 	 * Public top-level types of the root package: what applications import.
 	 */
 	private static final Set<String> PUBLIC_ROOT_TYPES = Set.of("Ordering", "QueueBatchException", "QueueBusyException",
-			"QueueConfigurationException", "QueueCircuitKey", "QueueContext", "QueueException", "QueueInbox",
-			"QueueLaneListener", "QueueListener", "QueueMonitor", "QueuePartialCommitException", "QueuePayloadMask",
-			"QueueRegistry", "QueueRejectException", "QueueRetryException", "QueueSchedule", "QueueSnapshot",
-			"QueueOutbox", "QueueDeadLetter", "QueueDeadLetterListener", "QueueTemplate");
+			"QueueConfigurationException", "QueueCircuitKey", "QueueTenantRate", "QueueContext", "QueueException",
+			"QueueInbox", "QueueLaneListener", "QueueListener", "QueueMonitor", "QueuePartialCommitException",
+			"QueuePayloadMask", "QueueRegistry", "QueueRejectException", "QueueRetryException", "QueueSchedule",
+			"QueueSnapshot", "QueueOutbox", "QueueDeadLetter", "QueueDeadLetterListener", "QueueTemplate");
 
 	private static final String INTERNAL = ROOT + ".internal.";
 
@@ -77,8 +77,8 @@ class ArchitectureTests {
 
 	/** The packages of the engine. Each may use those before it. */
 	private static final List<String> ENGINE = Stream
-		.of("step", "ledger", "dispatch", "outage", "spread", "delivery", "deferred", "journal", "crash", "handler",
-				"copies", "reread", "waiting", "failure", "settle", "admission", "room", "consumer", "queue")
+		.of("step", "ledger", "dispatch", "outage", "spread", "delivery", "pace", "deferred", "journal", "crash",
+				"handler", "copies", "reread", "waiting", "failure", "settle", "admission", "room", "consumer", "queue")
 		.map("internal.engine."::concat)
 		.toList();
 

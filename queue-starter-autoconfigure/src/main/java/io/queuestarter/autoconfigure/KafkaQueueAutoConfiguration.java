@@ -36,6 +36,7 @@ import io.queuestarter.QueueListener;
 import io.queuestarter.QueueMonitor;
 import io.queuestarter.QueuePayloadMask;
 import io.queuestarter.QueueRegistry;
+import io.queuestarter.QueueTenantRate;
 import io.queuestarter.internal.autoconfigure.beans.ApplicationLookup;
 import io.queuestarter.internal.autoconfigure.condition.ConditionalOnSwitch;
 import io.queuestarter.internal.autoconfigure.pool.DataSourcePools;
@@ -180,13 +181,17 @@ public final class KafkaQueueAutoConfiguration {
 	@Bean
 	@ConditionalOnMissingBean
 	QueueRuntime queueStarterRuntime(ApplicationLookup application, ObjectProvider<CircuitBreakerRegistry> breakers,
-			ObjectProvider<QueueCircuitKey> circuitKeys, ConfigurableListableBeanFactory beanFactory) {
+			ObjectProvider<QueueCircuitKey> circuitKeys, ObjectProvider<QueueTenantRate> tenantRates,
+			ConfigurableListableBeanFactory beanFactory) {
 		QueueThreads threads = new QueueThreads(beanFactory.getBeanClassLoader());
-		return new QueueRuntime(
+		QueueRuntime runtime = new QueueRuntime(
 				new Clusters(application::consumerProperties, application::producerProperties,
 						new ClientFactory(threads, TimeSource.SYSTEM)),
 				SingletonSupplier.of(() -> breakers.getIfUnique(CircuitBreakerRegistry::ofDefaults))::obtain,
 				circuitKeys::getIfUnique);
+		// Two beans fail the start, because ignoring both would lift all their limits.
+		runtime.setTenantRate(tenantRates::getIfAvailable);
+		return runtime;
 	}
 
 	/**

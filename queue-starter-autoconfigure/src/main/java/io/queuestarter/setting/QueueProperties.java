@@ -142,6 +142,9 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * @param tenantMaxInFlight Maximum number of records of one tenant processed at the
 	 * same time, for each instance and lane. Needs 'tenant-header' or
 	 * 'circuit-breaker.key-header'.
+	 * @param tenantRate Maximum rate of each tenant's records in the whole consumer
+	 * group, retries included, such as 50, 30/m or 1000/h. Needs 'tenant-header'. A
+	 * 'QueueTenantRate' bean can give each tenant its own.
 	 * @param rate Limits of how fast records start.
 	 * @param adaptive Search for the best number of records in flight.
 	 */
@@ -149,7 +152,8 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 			@Setting(builtIn = "250", min = "1", max = "100000", attribute = "maxInFlight") Integer maxInFlight,
 			@Setting(min = "0", max = "100000") Integer maxLeaked,
 			@Setting(builtIn = "5s", min = "0ms", max = "1d") Duration grace, @Nullable String tenantHeader,
-			@Setting(min = "1", max = "100000") @Nullable Integer tenantMaxInFlight, Rate rate, Adaptive adaptive) {
+			@Setting(min = "1", max = "100000") @Nullable Integer tenantMaxInFlight, @Nullable String tenantRate,
+			Rate rate, Adaptive adaptive) {
 
 	}
 

@@ -31,6 +31,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.support.GenericApplicationContext;
 
 import io.queuestarter.QueueRegistry;
+import io.queuestarter.QueueTenantRate;
 import io.queuestarter.autoconfigure.KafkaQueueProperties;
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.control.Queues;
@@ -142,7 +143,8 @@ public final class QueueSimulator implements AutoCloseable {
 	/**
 	 * Starts the queues of some beans.
 	 * @param beans objects with {@code @QueueListener} or
-	 * {@code @QueueDeadLetterListener} methods, and any {@link SimulatedOutbox}
+	 * {@code @QueueDeadLetterListener} methods, and any {@link SimulatedOutbox} or
+	 * {@link QueueTenantRate}
 	 * @return a simulator of their queues
 	 */
 	public static QueueSimulator of(Object... beans) {
@@ -151,8 +153,12 @@ public final class QueueSimulator implements AutoCloseable {
 
 	private void register(GenericApplicationContext created, Object... beans) {
 		created.registerBean(AttemptObserver.class, () -> this.journal);
-		created.registerBean(QueueRuntime.class, () -> ManualRuntime.withoutCluster(this.clock, this.timer,
-				this.workers::add, (topic, compression) -> this.deadLetters));
+		created.registerBean(QueueRuntime.class, () -> {
+			QueueRuntime runtime = ManualRuntime.withoutCluster(this.clock, this.timer, this.workers::add,
+					(topic, compression) -> this.deadLetters);
+			runtime.setTenantRate(created.getBeanProvider(QueueTenantRate.class)::getIfAvailable);
+			return runtime;
+		});
 		created.registerBean(BeanPostProcessor.class, WithoutBroker::new);
 		// The check would reject the settings of the application's queues that are not
 		// simulated.

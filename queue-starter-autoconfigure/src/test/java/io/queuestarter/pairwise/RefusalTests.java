@@ -1,5 +1,6 @@
 package io.queuestarter.pairwise;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 
@@ -10,6 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import io.queuestarter.QueueBusyException;
 import io.queuestarter.testkit.Cases;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -54,7 +56,7 @@ class RefusalTests {
 	void circuitKeyThatIsNotTheTenantSlowsNoOther(int tenants, int capacity, boolean isResource) {
 		World world = start(((tenants > 0) ? new Setup().with("dispatch.tenant-header", "tenant") : new Setup())
 			.withProviderKeys());
-		Quota quota = quota(capacity, isResource);
+		Quota quota = (tenants > 0) ? quotaWithoutDelay(capacity, isResource) : quota(capacity, isResource);
 		List<Trip> refused = world.send(3_000, (trip, number) -> {
 			trip.tenant = "shop" + number % Math.max(1, tenants);
 			trip.provider = "amex";
@@ -162,7 +164,7 @@ class RefusalTests {
 			variants = { "1, true", "30, true", "1000, true", "1, false", "3, false", "30, false" })
 	void serviceThatAllTenantsShareIsKeptBusy(int tenants, boolean isResource) {
 		World world = start(new Setup().with("dispatch.tenant-header", "tenant"));
-		Quota quota = quota(20, isResource);
+		Quota quota = quotaWithoutDelay(20, isResource);
 		world.send(3_000, (trip, number) -> {
 			trip.tenant = "shop" + number % tenants;
 			trip.quota = quota;
@@ -253,6 +255,13 @@ class RefusalTests {
 	private static Quota quota(int capacity, boolean isResource) {
 		Quota quota = new Quota(capacity);
 		quota.refusal = isResource ? new RejectedExecutionException() : quota.refusal;
+		return quota;
+	}
+
+	/** A delay would leave the service idle, because it holds the tenant. */
+	private static Quota quotaWithoutDelay(int capacity, boolean isResource) {
+		Quota quota = quota(capacity, isResource);
+		quota.refusal = isResource ? quota.refusal : new QueueBusyException(Duration.ZERO, null);
 		return quota;
 	}
 

@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 import io.queuestarter.QueueCircuitKey;
+import io.queuestarter.QueueTenantRate;
 import io.queuestarter.internal.base.context.LenientHeaders;
 
 /**
@@ -31,6 +32,9 @@ final class Setup {
 
 	/** The application's bean, or null. */
 	QueueCircuitKey circuitKey;
+
+	/** The application's bean, or null. */
+	QueueTenantRate tenantRate;
 
 	Setup withProviderKeys() {
 		this.circuitKey = (queue, record) -> LenientHeaders.text(record.headers(), "provider");
@@ -71,6 +75,7 @@ final class Setup {
 		Setup copy = new Setup().on(this.instances, this.partitions);
 		copy.keys.putAll(this.keys);
 		copy.topics = this.topics;
+		copy.tenantRate = this.tenantRate;
 		copy.hasNarrowSide = this.hasNarrowSide;
 		return copy;
 	}

@@ -30,6 +30,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 
 import io.queuestarter.QueueCircuitKey;
 import io.queuestarter.QueueSchedule;
+import io.queuestarter.QueueTenantRate;
 import io.queuestarter.autoconfigure.Settings;
 import io.queuestarter.internal.base.clock.Backoff;
 import io.queuestarter.internal.base.clock.TimeSource;
@@ -116,6 +117,8 @@ final class World implements TimeSource {
 
 	final QueueCircuitKey circuitKey;
 
+	final QueueTenantRate tenantRate;
+
 	/** Whether the rules are checked on the way, which is slow with large backlogs. */
 	boolean isWatched = true;
 
@@ -169,6 +172,7 @@ final class World implements TimeSource {
 		this.hasReports = setup.hasReports;
 		this.otherQueues = setup.otherQueues;
 		this.circuitKey = setup.circuitKey;
+		this.tenantRate = setup.tenantRate;
 		for (String source : this.sources) {
 			this.kafka.create(source, setup.partitions);
 			if (setup.hasNarrowSide) {

@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.IntSupplier;
@@ -26,6 +27,7 @@ import io.queuestarter.autoconfigure.KafkaQueueProperties;
 import io.queuestarter.internal.base.clock.Backoff;
 import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.base.names.Names;
+import io.queuestarter.internal.base.names.WrittenRate;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
 import io.queuestarter.internal.engine.failure.ExceptionTypes;
 import io.queuestarter.internal.engine.failure.FailureRule;
@@ -65,6 +67,8 @@ public record QueueSettingsResolver(KafkaQueueProperties properties, Environment
 
 	private static final String TENANT_HEADER = "dispatch.tenant-header";
 
+	private static final String TENANT_RATE = "dispatch.tenant-rate";
+
 	private static final String TENANT_LIMIT = "dispatch.tenant-max-in-flight";
 
 	private static final String TAKEOVER_TIME = "takeover-time";
@@ -101,7 +105,21 @@ public record QueueSettingsResolver(KafkaQueueProperties properties, Environment
 			return ofLane;
 		}));
 		checkTenantLimit(lookup, resolved);
+		checkTenantRate(lookup, resolved);
 		return resolved;
+	}
+
+	/** Rejects a rate for tenants as {@link #checkTenantLimit} rejects a limit. */
+	private static void checkTenantRate(SettingLookup lookup, QueueSettings settings) {
+		if (settings.properties().dispatch().tenantRate() == null || settings.hasTenants()) {
+			return;
+		}
+		if (!lookup.isFromDefaults(TENANT_RATE)) {
+			throw lookup.superfluous(TENANT_RATE, "no header names the tenant",
+					"Set " + TENANT_HEADER + ", or limit the whole queue with dispatch.rate.records.");
+		}
+		LOGGER.warn("Queue '{}' ignores kafka-queue.defaults.{}, because it has no {}", settings.id(), TENANT_RATE,
+				TENANT_HEADER);
 	}
 
 	/**
@@ -221,6 +239,12 @@ public record QueueSettingsResolver(KafkaQueueProperties properties, Environment
 	 */
 	private static void checkQueue(SettingLookup lookup, QueueSettings queue) {
 		QueueProperties values = queue.properties();
+		try {
+			Optional.ofNullable(values.dispatch().tenantRate()).ifPresent(WrittenRate::parse);
+		}
+		catch (IllegalArgumentException ex) {
+			throw lookup.refusal(TENANT_RATE, String.valueOf(ex.getMessage()));
+		}
 		lookup.require(
 				values.dispatch().tenantHeader() == null || values.isOrdered() || queue.retry().sideTopic() != null,
 				TENANT_HEADER, "unset or empty if an unordered queue has no side topic");
@@ -239,7 +263,7 @@ public record QueueSettingsResolver(KafkaQueueProperties properties, Environment
 
 	/** Rejects keys of a lane that can only be set for the whole queue. */
 	private static void refuseQueueOnlyKeys(SettingLookup ofLane) {
-		for (String key : List.of(SIDE_TOPIC, RULE, "dlq.create", "dlq.on-too-large")) {
+		for (String key : List.of(SIDE_TOPIC, RULE, TENANT_RATE, "dlq.create", "dlq.on-too-large")) {
 			ofLane.find(key);
 			if (!ofLane.laneThatSets(key).isEmpty()) {
 				throw ofLane.superfluous(key, "it applies to the whole queue", "Remove it, or set it for the queue.");

@@ -107,8 +107,8 @@ public final class MaxAgeRule implements RecordHolder {
 	static @Nullable AdmissionDecision check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
 		MaxAgeRule rule = lane.maxAge();
 		if (rule == null || !rule.isTooOld(delivery, record) || lane.dispatcher().isPaused()
-				|| lane.parkedRecords().isPaused(delivery.source()) || delivery.isWithFormerOwner()
-				|| mustEndInTurn(delivery)) {
+				|| delivery.isTenantPaused() || lane.parkedRecords().isPaused(delivery.source())
+				|| delivery.isWithFormerOwner() || mustEndInTurn(delivery)) {
 			return null;
 		}
 		return (tooOld, parkedRecords, copyWriter) -> rule.expire(tooOld);

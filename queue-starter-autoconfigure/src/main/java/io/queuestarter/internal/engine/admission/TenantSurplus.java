@@ -9,6 +9,9 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
+import io.queuestarter.internal.engine.pace.TenantHold;
+import io.queuestarter.internal.engine.pace.TenantPace;
+import io.queuestarter.internal.engine.pace.TenantPaces;
 import io.queuestarter.setting.QueueProperties;
 
 /**
@@ -18,11 +21,17 @@ import io.queuestarter.setting.QueueProperties;
  * A tenant may have as many unfinished records as it may have slots, plus a quarter of
  * the lane's slots. With 100 slots and a {@code tenant-max-in-flight} of 10, that is 35.
  * A slow tenant also has a surplus when the buffer or window is nearly full. The
- * {@link SurplusPolicy} makes the final decision. <em>Thread-safe.</em>
+ * {@link SurplusPolicy} makes the final decision, unless the tenant is held or limited by
+ * its own {@linkplain TenantPaces pace}. <em>Thread-safe.</em>
  */
 public final class TenantSurplus {
 
+	/** A tenant with a rate keeps the records of this time in the source partitions. */
+	private static final double KEPT_SECONDS = 5;
+
 	private final Dispatcher<?> dispatcher;
+
+	private final TenantPaces paces;
 
 	private final int maxSlotsPerTenant;
 
@@ -47,8 +56,9 @@ public final class TenantSurplus {
 	 */
 	private volatile @Nullable TenantComparison comparison;
 
-	private TenantSurplus(QueueProperties settings, Dispatcher<?> dispatcher, TimeSource time) {
+	private TenantSurplus(QueueProperties settings, Dispatcher<?> dispatcher, TenantPaces paces, TimeSource time) {
 		this.dispatcher = dispatcher;
+		this.paces = paces;
 		this.maxSlotsPerTenant = limitOf(settings);
 		this.crowdedThreshold = Math.max(1, settings.buffer().partition().maxRecords() / 2);
 		this.policy = new SurplusPolicy(time);
@@ -59,9 +69,9 @@ public final class TenantSurplus {
 	 * Creates the instance for a lane, or returns {@code null} without
 	 * {@code tenant-header} or with ordering.
 	 */
-	public static @Nullable TenantSurplus of(QueueProperties settings, Dispatcher<?> dispatcher, TimeSource time) {
-		return (settings.dispatch().tenantHeader() != null && !settings.isOrdered())
-				? new TenantSurplus(settings, dispatcher, time) : null;
+	public static @Nullable TenantSurplus of(QueueProperties settings, Dispatcher<?> dispatcher,
+			@Nullable TenantPaces paces, TimeSource time) {
+		return (paces != null && !settings.isOrdered()) ? new TenantSurplus(settings, dispatcher, paces, time) : null;
 	}
 
 	/**
@@ -95,13 +105,41 @@ public final class TenantSurplus {
 	 */
 	boolean isSurplus(Delivery delivery, boolean isCounted, boolean isOfSlowLane, long nowNanos) {
 		String tenant = delivery.tenant();
-		boolean isTooMany = this.unfinished.getOrDefault(tenant, 0) + (isCounted ? 0 : 1) > this.maxUnfinished;
+		int records = this.unfinished.getOrDefault(tenant, 0) + (isCounted ? 0 : 1);
+		if (exceedsPace(delivery, records)) {
+			return true;
+		}
+		boolean isTooMany = records > this.maxUnfinished;
 		boolean isNearlyFull = isBufferCrowded() || delivery.range().window().isSoonFull();
 		if (!isTooMany && !isNearlyFull && !isOfSlowLane && !this.policy.isMoving(tenant)) {
 			return false;
 		}
 		return this.policy.isSurplus(tenant, compare(nowNanos).assess(tenant, isTooMany, this.policy.isMoving(tenant)),
 				delivery, isNearlyFull, isOfSlowLane, nowNanos);
+	}
+
+	/**
+	 * Whether the pace of its tenant keeps a record from starting soon. No comparison is
+	 * needed for that, and none would find a tenant that has never had a slot.
+	 * @param records the tenant's unfinished records, including this one
+	 */
+	private boolean exceedsPace(Delivery delivery, int records) {
+		TenantPace pace = this.paces.of(delivery.tenant());
+		TenantHold hold = pace.hold();
+		if (hold == TenantHold.PAUSE || hold == TenantHold.ZERO_RATE) {
+			return true;
+		}
+		Double rate = pace.rate();
+		if (rate != null && records > 1 + rate * KEPT_SECONDS) {
+			return true;
+		}
+		return (hold == TenantHold.BUSY || hold == TenantHold.RATE) && (records > this.maxUnfinished
+				|| delivery.range().window().isSoonFull() || delivery.range().memory().isNearlySpent());
+	}
+
+	/** Whether any tenant may be held, so that queued records may have become surplus. */
+	public boolean hasPaces() {
+		return !this.paces.areAllFree();
 	}
 
 	private TenantComparison compare(long nowNanos) {

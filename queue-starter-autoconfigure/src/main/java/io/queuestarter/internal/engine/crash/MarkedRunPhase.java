@@ -274,8 +274,10 @@ final class MarkedRunPhase extends CrashSearchPhase {
 			return false;
 		}
 		WaitReason reason = delivery.waitsFor();
-		return reason == WaitReason.SLOT || reason == WaitReason.RATE || reason == WaitReason.TENANT
-				|| reason == WaitReason.PAUSE;
+		// A held tenant must not keep the mark. If its record crashes the process later,
+		// that record is the tenant's first for the next owner.
+		return (reason == WaitReason.SLOT || reason == WaitReason.RATE || reason == WaitReason.TENANT
+				|| reason == WaitReason.PAUSE) && !delivery.isHeldForTenant();
 	}
 
 	private long shortIntervalNanos() {

@@ -120,12 +120,14 @@ public final class BacklogWatch {
 		}
 
 		/**
-		 * Whether its first record has failed, or waits for an outage or a stuck call.
+		 * Whether its first record has failed, or waits for an outage, a stuck call or a
+		 * hold of its tenant.
 		 */
 		public boolean isFailing() {
 			Delivery first = first();
-			return first.hasFailed() || (first.state() == DeliveryState.WAITING && (first.waitedFor(WaitReason.OUTAGE)
-					|| first.waitedFor(WaitReason.CALL) || first.waitedFor(WaitReason.RETRY_AFTER)));
+			return first.hasFailed() || first.isHeldForTenant()
+					|| (first.state() == DeliveryState.WAITING && (first.waitedFor(WaitReason.OUTAGE)
+							|| first.waitedFor(WaitReason.CALL) || first.waitedFor(WaitReason.RETRY_AFTER)));
 		}
 
 		/** Whether it takes a large part of its partition's memory for some time. */

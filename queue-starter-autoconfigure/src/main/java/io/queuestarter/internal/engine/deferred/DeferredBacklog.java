@@ -116,7 +116,8 @@ public final class DeferredBacklog extends BacklogInLog {
 			ended++;
 			first = first();
 		}
-		this.isUntried &= (first == null) || !(first.hasFailed() || first.state() == DeliveryState.WAITING);
+		this.isUntried = this.isUntried && ((first == null)
+				|| !(first.hasFailed() || first.state() == DeliveryState.WAITING || first.isHeldForTenant()));
 		if (isReadToEnd()) {
 			this.awaited.dispatchAll();
 		}

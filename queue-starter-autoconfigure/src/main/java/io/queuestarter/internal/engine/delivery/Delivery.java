@@ -1,6 +1,7 @@
 package io.queuestarter.internal.engine.delivery;
 
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -10,8 +11,10 @@ import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptResultListener;
+import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.delivery.range.AwaitedCalls;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
+import io.queuestarter.internal.engine.dispatch.Obstacle;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
 import io.queuestarter.internal.engine.outage.Circuit;
 
@@ -57,6 +60,9 @@ public final class Delivery extends DeliveryHistory {
 
 	/** Volatile; the current or last attempt; null once settled or released. */
 	private volatile @Nullable Attempt attempt;
+
+	/** Volatile; see {@link #noteHold()}. */
+	private volatile boolean wasHeld;
 
 	/** Volatile; number of the attempt that {@link #forgetAttempt()} removed, or 0. */
 	private volatile int forgottenAttempt;
@@ -502,6 +508,48 @@ public final class Delivery extends DeliveryHistory {
 			case WAITING, COPYING, COPY_FAILED -> reason();
 			case IN_FLIGHT, DECIDING, SETTLED, COPIED, RELEASED -> null;
 		};
+	}
+
+	/**
+	 * Whether it waits only because its tenant is paused, has used up its rate, or is
+	 * busy. That may last for hours, while other records run.
+	 */
+	public boolean isHeldForTenant() {
+		TaskQueue<Delivery> queue = queue();
+		return queue != null && tenantOrNull() != null && state() == DeliveryState.QUEUED
+				&& queue.obstacle(this).isHoldOfTenant();
+	}
+
+	/** Whether an operator has paused its tenant, or that tenant's rate is zero. */
+	public boolean isTenantPaused() {
+		TaskQueue<Delivery> queue = queue();
+		return queue != null && tenantOrNull() != null && queue.holdOfTenant(this) == Obstacle.TENANT_PAUSE;
+	}
+
+	/** Notes that its tenant was held while it waited for a slot. */
+	public void noteHold() {
+		this.wasHeld = true;
+	}
+
+	/**
+	 * Ends the wait that began when it was queued. If its tenant was held meanwhile, that
+	 * wait does not count as time in which it has been failing. Only the thread that
+	 * decides about the record may call this.
+	 * @param endNanos when the wait has ended
+	 */
+	public void endWait(long endNanos, TimeSource time) {
+		boolean isHeldCopy = this.wasHeld && !hasFailed() && hasEverFailed();
+		failedAttempts().endWait(this.wasHeld, endNanos,
+				isHeldCopy ? nanosDue(time) - (time.nanoTime() - endNanos) : 0);
+		this.wasHeld = false;
+	}
+
+	/** The time since this copy was written, or since its due time if that is later. */
+	private long nanosDue(TimeSource time) {
+		ConsumerRecord<byte[], byte[]> record = record();
+		long due = (record != null) ? Schedule.dueMillis(record, time) : 0;
+		return TimeUnit.MILLISECONDS
+			.toNanos(Math.min(time.brokerNow().toEpochMilli() - timestamp(), time.now().toEpochMilli() - due));
 	}
 
 	/**

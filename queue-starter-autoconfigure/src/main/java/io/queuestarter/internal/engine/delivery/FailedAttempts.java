@@ -60,6 +60,12 @@ public final class FailedAttempts {
 	/** Volatile; time of the first refusal by a busy service, or null. */
 	private volatile @Nullable Long firstRefusalNanos;
 
+	/** Volatile; since when its next attempt has been due and queued, or null. */
+	private volatile @Nullable Long queuedNanos;
+
+	/** Time that it has waited for a hold of its tenant, since its copy was written. */
+	private long heldNanos;
+
 	/** What was counted before the record was moved. */
 	private final @Nullable RetryState stored;
 
@@ -78,7 +84,7 @@ public final class FailedAttempts {
 	public RetryState toRetryState(long nowMillis, long workingNanos, long dueMillis) {
 		RetryState before = this.stored;
 		long failingNanos = isCounted() ? workingNanos - this.firstNanos : 0;
-		long since = (before != null && before.isCounted()) ? before.sinceMillis()
+		long since = (before != null && before.isCounted()) ? before.sinceMillis() + heldMillis()
 				: nowMillis - TimeUnit.NANOSECONDS.toMillis(failingNanos);
 		return new RetryState(this.faults, this.outages, this.retries, since, dueMillis);
 	}
@@ -94,7 +100,33 @@ public final class FailedAttempts {
 		if (this.stored == null) {
 			return nowMillis - Math.max(0, copiedMillis);
 		}
-		return this.stored.isCounted() ? nowMillis - this.stored.sinceMillis() : 0;
+		return this.stored.isCounted() ? nowMillis - this.stored.sinceMillis() - heldMillis() : 0;
+	}
+
+	private long heldMillis() {
+		return TimeUnit.NANOSECONDS.toMillis(this.heldNanos);
+	}
+
+	/** Notes that the record waits for a slot, unless it did so already. */
+	public void queued(long nowNanos) {
+		this.queuedNanos = Objects.requireNonNullElse(this.queuedNanos, nowNanos);
+	}
+
+	/**
+	 * Ends the wait for a slot.
+	 * @param isExcluded whether that time does not count as time of failing
+	 * @param copyWaitNanos for how long the record was due, if it is a copy that has not
+	 * run here
+	 */
+	void endWait(boolean isExcluded, long endNanos, long copyWaitNanos) {
+		Long since = this.queuedNanos;
+		this.queuedNanos = null;
+		long waited = (since != null) ? endNanos - since : isEmpty() ? copyWaitNanos - this.heldNanos : 0;
+		if (isExcluded && waited > 0) {
+			this.heldNanos += waited;
+			this.firstNanos += waited;
+			this.firstFaultNanos = (this.firstFaultNanos != null) ? this.firstFaultNanos + waited : null;
+		}
 	}
 
 	/**

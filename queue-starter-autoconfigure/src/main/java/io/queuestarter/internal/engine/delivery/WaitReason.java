@@ -22,10 +22,13 @@ public enum WaitReason {
 	 */
 	CALL("the end of an earlier call of its key or partition"),
 
-	/** The limit per second is used up. */
+	/** The limit per second is used up: that of its lane, or that of its tenant. */
 	RATE("the rate limit"),
 
-	/** The record's tenant already uses the maximum number of slots. */
+	/**
+	 * The record's tenant already uses the maximum number of slots, or its service has
+	 * asked for a delay.
+	 */
 	TENANT("the limit of its tenant"),
 
 	/** An attempt has failed. */
@@ -37,7 +40,7 @@ public enum WaitReason {
 	/** Its circuit breaker is open. */
 	OUTAGE("the end of an outage"),
 
-	/** An operator or the application has paused its queue, lane or partition. */
+	/** An operator or the application has paused its queue, lane, partition or tenant. */
 	PAUSE("the end of a pause by an operator or the application"),
 
 	/** The sender has scheduled the record for a later time. */
@@ -98,11 +101,11 @@ public enum WaitReason {
 
 	static WaitReason of(Obstacle obstacle) {
 		return switch (obstacle) {
-			case PAUSE -> PAUSE;
+			case PAUSE, TENANT_PAUSE -> PAUSE;
 			case KEY -> KEY;
 			case CALL -> CALL;
-			case TENANT -> TENANT;
-			case RATE -> RATE;
+			case TENANT, TENANT_DELAY -> TENANT;
+			case RATE, TENANT_RATE -> RATE;
 			case SLOT -> SLOT;
 		};
 	}

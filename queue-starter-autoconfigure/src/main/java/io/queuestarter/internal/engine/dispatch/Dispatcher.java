@@ -183,7 +183,7 @@ public final class Dispatcher<T> {
 		this.slots.refund(task);
 		TenantsInTurn<T> all = this.tenants;
 		if (all != null) {
-			locked(() -> all.tenantSlots().change(all.tenantOf(task), 0, -1));
+			this.lock.run(() -> all.refund(task));
 		}
 	}
 
@@ -412,6 +412,29 @@ public final class Dispatcher<T> {
 		change(() -> Objects.requireNonNull(this.tenants).limit(tenant, limit));
 	}
 
+	/** Lets a gate hold tenants. Set it before the first task. */
+	public void gateTenants(TenantGate<T> gate) {
+		this.lock.run(() -> Objects.requireNonNull(this.tenants).gate(gate));
+	}
+
+	/** Asks the gate again whether a tenant is held. */
+	public void recheckTenant(String tenant) {
+		changeAndSignal(() -> Objects.requireNonNull(this.tenants).recheck(tenant));
+	}
+
+	/**
+	 * Asks the gate again about all tenants with waiting tasks.
+	 * @return starts the workers for the tasks that may run now; the caller must run it
+	 */
+	public Runnable recheckTenants() {
+		int workersToStart = locked(() -> {
+			Objects.requireNonNull(this.tenants).recheck();
+			signalLingering();
+			return reserveWorkers();
+		});
+		return () -> this.workers.tryStart(workersToStart);
+	}
+
 	/**
 	 * Sets, replaces or removes the limit per second. Must not be called concurrently.
 	 */
@@ -527,19 +550,31 @@ public final class Dispatcher<T> {
 		if (this.keyOrdering != null && this.keyOrdering.awaitsLastCall(task)) {
 			return Obstacle.CALL;
 		}
+		Obstacle hold = holdOf(task);
+		if (hold != null) {
+			return hold;
+		}
 		if (this.tenants != null && this.tenants.isAtLimit(this.tenants.tenantOf(task))) {
 			return Obstacle.TENANT;
 		}
 		return (this.slots.isThrottled() && mayStart(task)) ? Obstacle.RATE : Obstacle.SLOT;
 	}
 
+	/** Why the tenant of a task is held, or null. Needs no lock. */
+	@Nullable Obstacle holdOf(T task) {
+		return (this.tenants != null) ? this.tenants.holdOf(task) : null;
+	}
+
 	private boolean mayStart(T task) {
 		return this.tenants == null || this.tenants.mayStart(task);
 	}
 
-	/** Whether a slot is free, but not for the tenant of a task. */
+	/**
+	 * Whether a slot is free, but not for the tenant of a task. A rate does not count,
+	 * because it may allow further tasks in a moment.
+	 */
 	boolean isWithheldFrom(T task) {
-		return this.slots.unused() > 0 && !mayStart(task);
+		return this.slots.unused() > 0 && !mayStart(task) && holdOf(task) != Obstacle.TENANT_RATE;
 	}
 
 	boolean isStoppedOrPaused() {
@@ -573,6 +608,7 @@ public final class Dispatcher<T> {
 		int slot = this.slots.occupy(queue, task);
 		if (this.tenants != null) {
 			this.tenants.occupied(task, 1);
+			this.tenants.started(task);
 		}
 		if (this.keyOrdering != null) {
 			this.keyOrdering.taken(task);

@@ -189,6 +189,11 @@ public final class TaskQueue<T> {
 		return this.dispatcher.lock.get(() -> this.paused ? Obstacle.PAUSE : this.dispatcher.obstacle(task));
 	}
 
+	/** Why the tenant of a task is held, whatever else the task waits for; or null. */
+	public @Nullable Obstacle holdOfTenant(T task) {
+		return this.dispatcher.holdOf(task);
+	}
+
 	/**
 	 * Drops waiting tasks.
 	 * @param shouldDrop selects the tasks to drop; called under the lock

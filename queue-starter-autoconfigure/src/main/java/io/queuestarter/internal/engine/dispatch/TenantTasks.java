@@ -14,6 +14,9 @@ final class TenantTasks<T> {
 
 	final ArrayDeque<T> tasks = new ArrayDeque<>(2);
 
+	/** Whether the tenant was held while any of these tasks waited. */
+	boolean wasHeld;
+
 	TenantTasks(String tenant, TaskQueue<T> queue) {
 		this.tenant = tenant;
 		this.queue = queue;

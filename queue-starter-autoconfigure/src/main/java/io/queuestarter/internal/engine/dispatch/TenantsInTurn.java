@@ -2,10 +2,12 @@ package io.queuestarter.internal.engine.dispatch;
 
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.ObjIntConsumer;
 import java.util.function.Predicate;
 
@@ -26,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * such as a side partition, would get every second start.
  *
  * Tasks of a tenant at its limit are left out of the counts, because no free slot would
- * help them.
+ * help them. A tenant that the gate holds counts as being at its limit.
  */
 final class TenantsInTurn<T> extends WaitingTasks<T> {
 
@@ -40,6 +42,15 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 
 	/** Limits of the tenants whose service is busy. */
 	private final Map<String, Integer> ownLimits = new HashMap<>();
+
+	/** The tenants with waiting tasks that the gate held when it was last asked. */
+	private final Set<String> held = new HashSet<>();
+
+	/** Volatile; set before the first task. */
+	private volatile @Nullable TenantGate<T> gate;
+
+	/** Whether the task that was taken last may have waited for a hold. */
+	private boolean wasTakenHeld;
 
 	/** The waiting tasks by queue. A queue without tasks has no entry. */
 	private final Map<TaskQueue<T>, Content<T>> contents = new LinkedHashMap<>();
@@ -98,14 +109,14 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 	}
 
 	/**
-	 * The slots that a tenant occupies. If it has reached its own limit, the result is
-	 * the highest integer, so that the tenant sorts last and fails every comparison with
-	 * a bound.
+	 * The slots that a tenant occupies. If it is held or has reached its own limit, the
+	 * result is the highest integer, so that the tenant sorts last and fails every
+	 * comparison with a bound.
 	 */
 	private int slotsOf(String tenant) {
 		int inFlight = this.tenantSlots.inFlight(tenant);
 		Integer limit = this.ownLimits.get(tenant);
-		return (limit != null && inFlight >= limit) ? Integer.MAX_VALUE : inFlight;
+		return ((limit != null && inFlight >= limit) || this.held.contains(tenant)) ? Integer.MAX_VALUE : inFlight;
 	}
 
 	void limit(String tenant, @Nullable Integer limit) {
@@ -114,12 +125,84 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 		reorder(tenant, wasAtLimit);
 	}
 
+	void gate(TenantGate<T> tenantGate) {
+		this.gate = tenantGate;
+	}
+
+	/** Why the gate holds the tenant of a task, or null. */
+	@Nullable Obstacle holdOf(T task) {
+		return (this.gate != null) ? this.gate.obstacleOf(task) : null;
+	}
+
+	/** Asks the gate again about all tenants. */
+	void recheck() {
+		Set<String> waiting = new HashSet<>();
+		for (Content<T> content : this.contents.values()) {
+			for (TenantTasks<T> tenantTasks : content.byTenant.values()) {
+				if (waiting.add(tenantTasks.tenant)) {
+					hold(tenantTasks.tenant, holdOf(tenantTasks.tasks.element()) != null);
+				}
+			}
+		}
+	}
+
+	void recheck(String tenant) {
+		List<TenantTasks<T>> all = tasksOf(tenant);
+		hold(tenant, !all.isEmpty() && holdOf(all.get(0).tasks.element()) != null);
+	}
+
+	private void hold(String tenant, boolean isHeld) {
+		if (isHeld == this.held.contains(tenant)) {
+			return;
+		}
+		boolean wasAtLimit = isAtLimit(tenant);
+		if (isHeld) {
+			this.held.add(tenant);
+			tasksOf(tenant).forEach((tenantTasks) -> tenantTasks.wasHeld = true);
+		}
+		else {
+			this.held.remove(tenant);
+		}
+		reorder(tenant, wasAtLimit);
+	}
+
+	private List<TenantTasks<T>> tasksOf(String tenant) {
+		return this.contents.values()
+			.stream()
+			.map((content) -> content.byTenant.get(tenant))
+			.filter(Objects::nonNull)
+			.toList();
+	}
+
+	/** Lets the gate count a task that has just occupied a slot. */
+	void started(T task) {
+		if (this.gate != null) {
+			this.gate.started(task, this.wasTakenHeld);
+			this.wasTakenHeld = false;
+			if (holdOf(task) != null) {
+				recheck(tenantOf(task));
+			}
+		}
+	}
+
+	/** Takes a start back, because the task does not run after all. */
+	void refund(T task) {
+		String tenant = tenantOf(task);
+		this.tenantSlots.change(tenant, 0, -1);
+		if (this.gate != null) {
+			this.gate.refund(task);
+			if (this.held.contains(tenant)) {
+				recheck(tenant);
+			}
+		}
+	}
+
 	/**
 	 * Whether the tenant's limit and the reserve for small tenants let a task have a free
 	 * slot.
 	 */
 	boolean mayStart(T task) {
-		return slotsOf(tenantOf(task)) < bound();
+		return slotsOf(tenantOf(task)) < bound() && holdOf(task) == null;
 	}
 
 	/** A tenant may take a free slot if it has fewer slots than this number. */
@@ -169,10 +252,19 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 
 	@Override
 	void add(TaskQueue<T> queue, T task) {
+		if (this.gate != null) {
+			this.gate.queued(task);
+			// Only a recheck ends a hold, or a lane with many new tasks would get all of
+			// a rate that lanes share.
+			if (holdOf(task) != null) {
+				hold(tenantOf(task), true);
+			}
+		}
 		Content<T> content = this.contents.computeIfAbsent(queue, (same) -> new Content<>());
 		TenantTasks<T> tenantTasks = content.byTenant.computeIfAbsent(tenantOf(task),
 				(name) -> new TenantTasks<>(name, queue));
 		tenantTasks.tasks.add(task);
+		tenantTasks.wasHeld |= this.held.contains(tenantTasks.tenant);
 		content.size++;
 		updateOrder(tenantTasks, 1, false);
 	}
@@ -193,6 +285,9 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 		content.size -= count;
 		if (tenantTasks.tasks.isEmpty()) {
 			content.byTenant.remove(tenantTasks.tenant);
+			if (this.held.contains(tenantTasks.tenant) && tasksOf(tenantTasks.tenant).isEmpty()) {
+				this.held.remove(tenantTasks.tenant);
+			}
 		}
 		if (content.size == 0) {
 			this.contents.remove(tenantTasks.queue);
@@ -365,6 +460,7 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 		ofQueue.remove(tenantTasks.tenant);
 		ofQueue.put(tenantTasks.tenant, tenantTasks);
 		T task = tenantTasks.tasks.remove();
+		this.wasTakenHeld = tenantTasks.wasHeld;
 		removed(tenantTasks, 1);
 		return task;
 	}

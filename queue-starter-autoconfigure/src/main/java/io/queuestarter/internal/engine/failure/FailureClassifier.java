@@ -69,6 +69,13 @@ public record FailureClassifier(ExceptionTypes exceptions) {
 		return byReason(isOutage ? DeadLetterReason.OUTAGE : DeadLetterReason.TIMEOUT, timeout, history);
 	}
 
+	/**
+	 * The delay of the {@link QueueBusyException} that decides about an error, or null.
+	 */
+	public @Nullable Duration busyDelayOf(Throwable error) {
+		return (ownExceptionIn(error) instanceof QueueBusyException busy) ? busy.getDelay() : null;
+	}
+
 	/** Whether a stack is that of a thread that waits for a database connection. */
 	public static boolean waitsForConnection(List<StackTraceElement> stack) {
 		return stack.stream().anyMatch((frame) -> POOLS.contains(frame.getClassName() + "." + frame.getMethodName()));

@@ -3,6 +3,7 @@ package io.queuestarter.internal.engine.queue;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -42,7 +43,10 @@ import io.queuestarter.internal.engine.handler.EarlierPasses;
 import io.queuestarter.internal.engine.handler.decode.ContentDecoders;
 import io.queuestarter.internal.engine.handler.pool.PoolUser;
 import io.queuestarter.internal.engine.outage.Circuits;
+import io.queuestarter.internal.engine.pace.TenantDirective;
 import io.queuestarter.internal.engine.pace.TenantPace;
+import io.queuestarter.internal.engine.pace.TenantPaces;
+import io.queuestarter.internal.engine.pace.TenantRates;
 import io.queuestarter.internal.engine.queue.limits.Limits;
 import io.queuestarter.internal.engine.queue.limits.Rates;
 import io.queuestarter.internal.engine.queue.runtime.CpuLimiter;
@@ -100,6 +104,11 @@ public final class LaneEngine {
 
 	private final Rates rates;
 
+	private final TenantRates tenantRates;
+
+	/** Null without {@code tenant-header}. */
+	private final @Nullable TenantPaces paces;
+
 	/**
 	 * Volatile; the task that refills the rate limiter, or null if the lane has no rate
 	 * limit.
@@ -111,6 +120,9 @@ public final class LaneEngine {
 
 	/** Volatile; the limits after the last change that added slots, or null. */
 	private volatile @Nullable Limits raisedLimits;
+
+	/** Guarded by this object's lock; whether the timer is set for rates of tenants. */
+	private boolean hasTenantRates;
 
 	private final Lane parts;
 
@@ -171,7 +183,8 @@ public final class LaneEngine {
 	 * @param fatal called with an error after which the queue must stop
 	 */
 	LaneEngine(String lane, QueueSettings settings, String group, Routes routes, KafkaCopyWriter copyWriter,
-			QueueRuntime runtime, TimeSource time, Runnable capacityListener, Rates rates, Consumer<Throwable> fatal) {
+			QueueRuntime runtime, TimeSource time, Runnable capacityListener, Rates rates, TenantRates tenantRates,
+			Consumer<Throwable> fatal) {
 		this.lane = lane;
 		this.settings = settings;
 		this.runtime = runtime;
@@ -183,6 +196,10 @@ public final class LaneEngine {
 				settings.limits().records() / 2, (worker) -> startWorker(group, worker), this::run, capacityListener,
 				order, batching(), tenancy());
 		this.rates = rates;
+		this.tenantRates = tenantRates;
+		String tenantHeader = settings.properties().dispatch().tenantHeader();
+		this.paces = (tenantHeader != null)
+				? TenantPaces.of(this.dispatcher, tenantHeader, tenantRates, runtime.timer(), time) : null;
 		this.outcomes = new Outcomes(List.of(), copyWriter.journal());
 		this.passes = new EarlierPasses(group, copyWriter.journal());
 		this.concurrency = settings.concurrency();
@@ -198,13 +215,16 @@ public final class LaneEngine {
 				settings.properties().dispatch().maxLeaked(), runtime.time());
 		this.settler = new Settler(settings.id(), retry.rule(), retry.backoff(), routes, copyWriter, this.dispatcher,
 				this.concurrencyLimit, this.parkedRecords, this.stuckHandlers, this.outcomes, time, fatal);
+		if (this.paces != null) {
+			this.settler.holdTenantsIn(this.paces);
+		}
 		RecordAge age = new RecordAge(settings.properties().delay(), settings.followsSchedules(), time);
 		MaxAgeRule maxAge = settings.properties().maxAge().isZero() ? null
 				: new MaxAgeRule(settings.properties(), age, routes, this.parkedRecords, copyWriter, this.outcomes);
 		this.parts = new Lane(this.dispatcher, this.circuits, this.parkedRecords, routes, this.settler,
 				settings.properties().timeout(), settings.properties().sharingHeader(),
 				settings.properties().dispatch().tenantHeader() != null,
-				TenantSurplus.of(settings.properties(), this.dispatcher, runtime.time()), maxAge,
+				TenantSurplus.of(settings.properties(), this.dispatcher, this.paces, runtime.time()), maxAge,
 				RecordCosts.of(settings.properties().dispatch().rate(), time));
 		this.keyDirectives = new KeyDirectives(this.settler.interventions(), routes, this.parkedRecords,
 				copyWriter.journal(), time);
@@ -319,7 +339,8 @@ public final class LaneEngine {
 		MaxAgeRule maxAge = this.parts.maxAge();
 		if (maxAge != null) {
 			maxAge.askFirst(new InboxQuestions(this.settings.id(), inbox, this.workers, this.runtime.time(),
-					(delivery) -> this.dispatcher.isPaused() || this.parkedRecords.isPaused(delivery.source())
+					(delivery) -> this.dispatcher.isPaused() || delivery.isTenantPaused()
+							|| this.parkedRecords.isPaused(delivery.source())
 							|| this.parkedRecords.isPaused(delivery.range().partition()),
 					maxAge::end));
 		}
@@ -373,7 +394,7 @@ public final class LaneEngine {
 	 * @param tenant its full name, or the name that {@link Delivery#tenant()} gives
 	 */
 	public TenantPace paceOf(String tenant) {
-		return TenantPace.FREE;
+		return (this.paces != null) ? this.paces.of(tenant) : TenantPace.FREE;
 	}
 
 	public StuckHandlers stuckHandlers() {
@@ -405,8 +426,9 @@ public final class LaneEngine {
 	 * ms and at most 500 ms; the maximum is lower with a rate limit or an adaptive limit.
 	 */
 	private long checkPeriodNanos() {
-		long longest = (this.refill != null) ? REFILL_NANOS : this.settings.properties().dispatch().adaptive().enabled()
-				? ADAPTIVE_CHECK_INTERVAL_NANOS : MAX_CHECK_INTERVAL_NANOS;
+		long longest = (this.refill != null || (this.paces != null && this.tenantRates.apply())) ? REFILL_NANOS
+				: this.settings.properties().dispatch().adaptive().enabled() ? ADAPTIVE_CHECK_INTERVAL_NANOS
+						: MAX_CHECK_INTERVAL_NANOS;
 		return Math.max(MIN_CHECK_INTERVAL_NANOS, Math.min(this.limits.timeout().toNanos() / 10, longest));
 	}
 
@@ -474,6 +496,15 @@ public final class LaneEngine {
 		this.timer.restart(checkPeriodNanos());
 	}
 
+	/** Applies what operators have set for tenants, to all lanes. */
+	synchronized void setTenants(Map<String, TenantDirective> directives) {
+		this.tenantRates.set(directives);
+		if (this.paces != null && this.tenantRates.apply() != this.hasTenantRates) {
+			this.hasTenantRates = this.tenantRates.apply();
+			this.timer.restart(checkPeriodNanos());
+		}
+	}
+
 	private void resize(int slots) {
 		this.stuckHandlers.grow(slots);
 		this.stuckHandlers.maxLeaked(this.settings.maxLeaked(slots));
@@ -491,6 +522,7 @@ public final class LaneEngine {
 			if (currentRefill != null) {
 				currentRefill.run();
 			}
+			this.tenantRates.updateIfDue();
 			if (this.cpuLimiter != null) {
 				this.cpuLimiter.expireTurns();
 			}

@@ -162,11 +162,12 @@ public final class PausesAndLimits {
 		Set<String> paused = Stream.of(this.directives.paused(), this.container.targets(), this.cutOff.targets())
 			.flatMap(Set::stream)
 			.collect(OrderedCopy.toSet());
+		// Before a pause ends, so that no covered record starts.
+		this.engines.forEach((engine) -> engine.keyDirectives().set(this.directives.endings()));
 		for (LaneEngine engine : this.engines) {
 			engine.setLimits(Objects.requireNonNullElseGet(this.directives.limits().get(engine.lane()),
 					engine::configuredLimits));
-			// Before a pause ends, so that no covered record starts.
-			engine.keyDirectives().set(this.directives.endings());
+			engine.setTenants(this.directives.tenants());
 			engine.parkedRecords().pause(paused);
 			engine.pause(paused.contains("") || paused.contains(engine.lane()));
 		}

@@ -16,6 +16,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.log.LogLimit;
+import io.queuestarter.internal.base.names.WrittenRate;
 import io.queuestarter.internal.base.setting.Foreign;
 import io.queuestarter.internal.engine.admission.Admission;
 import io.queuestarter.internal.engine.admission.AdmissionSettings;
@@ -29,6 +30,7 @@ import io.queuestarter.internal.engine.copies.Destination;
 import io.queuestarter.internal.engine.copies.KafkaCopyWriter;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
+import io.queuestarter.internal.engine.pace.TenantRates;
 import io.queuestarter.internal.engine.queue.limits.Rates;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.engine.queue.settings.LaneSettings;
@@ -69,6 +71,8 @@ public final class QueueLanes {
 
 	private final Rates rates;
 
+	private final TenantRates tenantRates;
+
 	private final Admission admission;
 
 	/**
@@ -94,6 +98,11 @@ public final class QueueLanes {
 		this.settings = settings;
 		this.intakeCounts = new IntakeCounts(settings.id());
 		this.rates = new Rates(share, time);
+		String tenantRate = settings.properties().dispatch().tenantRate();
+		this.tenantRates = new TenantRates(settings.id(),
+				(tenantRate != null) ? WrittenRate.parse(tenantRate).perSecond() : null,
+				settings.hasTenants() ? runtime.tenantRate() : null,
+				runtime.threadPerTask("queue-" + settings.id() + "-rates"), share, time);
 		this.heapShare = runtime.shares().add(settings);
 		this.bytes = new ByteBudget(settings.limits().bytes(), this.heapShare::buffer, capacityListener);
 		this.copyWriter = copyWriter;
@@ -101,14 +110,14 @@ public final class QueueLanes {
 			this.headersOfLanes.add(ExpectedHeader.allOf(lane.getValue().properties(), this.headers));
 			Routes own = routes(lane.getValue(), sideTopics);
 			this.engines.add(new LaneEngine(lane.getKey(), lane.getValue(), group, own, this.copyWriter, runtime, time,
-					capacityListener, this.rates, fatal));
+					capacityListener, this.rates, this.tenantRates, fatal));
 		}
 		int defaultLane = this.engines.stream().map(LaneEngine::lane).toList().indexOf(settings.lanes().defaultLane());
 		this.admission = new Admission(this.engines.stream().map(LaneEngine::parts).toList(),
 				this.engines.stream().map(LaneEngine::keyDirectives).toList(),
 				new AdmissionSettings(group, settings.properties(), settings.onUnknownLane(),
-						routes(settings, sideTopics), this.rates::hasNoShare, neighbours, defaultLane,
-						settings.followsSchedules(), settings.adopted() != null),
+						routes(settings, sideTopics), () -> this.rates.hasNoShare() || this.tenantRates.hasNoShare(),
+						neighbours, defaultLane, settings.followsSchedules(), settings.adopted() != null),
 				copyWriter, time);
 		this.outcomes = new Outcomes(this.engines.stream().map(LaneEngine::outcomes).toList(), copyWriter.journal());
 	}
@@ -213,6 +222,11 @@ public final class QueueLanes {
 	/** The rate limits of all lanes. */
 	public Rates rates() {
 		return this.rates;
+	}
+
+	/** The rates and pauses of the tenants. */
+	public TenantRates tenantRates() {
+		return this.tenantRates;
 	}
 
 	void start() {

@@ -42,13 +42,15 @@ public record QueuedSurplus(List<Lane> lanes, SurplusRule rule, CopyWriter copyW
 	private void moveSurplusOfLane(Iterable<PartitionRange> ranges, int laneIndex, long nowNanos) {
 		Lane lane = this.lanes.get(laneIndex);
 		boolean isCrowded = lane.tenantSurplus() != null && lane.tenantSurplus().isBufferCrowded();
+		boolean hasPaces = lane.tenantSurplus() != null && lane.tenantSurplus().hasPaces();
 		Map<Delivery, AdmissionDecision> surplus = new LinkedHashMap<>();
 		for (PartitionRange range : ranges) {
-			if (this.rule.appliesTo(range) && !range.queues().isPaused()
-					&& (isCrowded || range.window().isSoonFull())) {
+			boolean isFull = isCrowded || range.window().isSoonFull();
+			if (this.rule.appliesTo(range) && !range.queues().isPaused() && (isFull || hasPaces)) {
 				range.ledger().forEachOutstanding((delivery) -> {
-					AdmissionDecision decision = (delivery.context().index() == laneIndex && mayMove(delivery))
-							? this.rule.decide(delivery, lane, true, nowNanos) : null;
+					AdmissionDecision decision = (delivery.context().index() == laneIndex && mayMove(delivery)
+							&& (isFull || delivery.isHeldForTenant()))
+									? this.rule.decide(delivery, lane, true, nowNanos) : null;
 					if (decision != null) {
 						surplus.put(delivery, decision);
 					}

@@ -147,7 +147,7 @@ record FailedRecords(Backoff backoff, RetryBudget budget, ParkedRecords parkedRe
 				counted.faults() + counted.outages());
 	}
 
-	private static Duration withinBusyLimits(Duration asked) {
+	static Duration withinBusyLimits(Duration asked) {
 		return within(asked, SHORTEST_AFTER_REFUSAL, FailureClassifier.LONGEST_BUSY);
 	}
 

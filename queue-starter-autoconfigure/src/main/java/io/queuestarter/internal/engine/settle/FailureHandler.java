@@ -5,6 +5,8 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
+import org.jspecify.annotations.Nullable;
+
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.log.Errors;
 import io.queuestarter.internal.engine.delivery.Delivery;
@@ -66,6 +68,7 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 	}
 
 	private RecordHistory historyOf(Attempt attempt, boolean isOfBatch, long nowNanos) {
+		attempt.delivery().endWait(attempt.startedNanos(), this.time);
 		FailedAttempts failures = attempt.delivery().failedAttempts();
 		long beforeMove = isOfBatch ? 0 : failingNanosBeforeMove(attempt, nowNanos);
 		long failing = failures.isEmpty() ? beforeMove : attempt.workingNanos(nowNanos) - failures.firstNanos();
@@ -103,6 +106,10 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 		Decision decision = this.rule.decide(failure, history, evidence, this.failedRecords.canDeadLetter(attempt));
 
 		addToRecord(attempt, failure, history, decision, nowNanos);
+		Duration asked = delayOfService(attempt, failure);
+		if (asked != null && asked.isPositive()) {
+			this.refusals.holdTenant(attempt, evidence.scope(), FailedRecords.withinBusyLimits(asked), nowNanos);
+		}
 		if (decision.lowersLimit()) {
 			lowerLimit(attempt, failure, evidence, nowNanos);
 		}
@@ -122,6 +129,16 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 			case DEAD_LETTER -> this.failedRecords.deadLetter(attempt, failure, attempt.attempt(), description);
 			case KEEP -> this.failedRecords.keep(attempt, failure, description);
 		}
+	}
+
+	/**
+	 * The delay that a busy service has asked for, even if its refusals count as an
+	 * outage by now. The usual delay for a push endpoint that names none does not count.
+	 */
+	private @Nullable Duration delayOfService(Attempt attempt, AttemptFailure failure) {
+		Duration asked = this.rule.classifier().busyDelayOf(failure.error());
+		RequestState request = attempt.request();
+		return (asked != null && request != null) ? request.delay() : asked;
 	}
 
 	/** Adds the failure to the record's history, and counts it as the decision says. */

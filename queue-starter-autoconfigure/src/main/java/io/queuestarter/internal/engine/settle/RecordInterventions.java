@@ -58,6 +58,9 @@ public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeA
 		if (!delivery.mayMove(this.time.nanoTime())) {
 			return false;
 		}
+		if (delivery.isHeldForTenant()) {
+			delivery.noteHold();
+		}
 		Failure blocking = failure(delivery, DeadLetterReason.BLOCKING, "Would have blocked its partition");
 		// A retry may have started since the record was chosen. After a failed move, no
 		// call is cancelled, or a slow record would never finish.
@@ -135,6 +138,7 @@ public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeA
 	 * keeps them.
 	 */
 	private Failure withRetryState(Delivery delivery, Circuit circuit, Failure failure) {
+		delivery.endWait(this.time.nanoTime(), this.time);
 		long until = delivery.hasFailed() ? delivery.waitsUntil() : Delivery.NOT_KNOWN;
 		long left = (until != Delivery.NOT_KNOWN) ? until - this.time.nanoTime() : 0;
 		Instant now = this.time.brokerNow();
@@ -252,7 +256,8 @@ public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeA
 		for (Delivery delivery : this.parkedRecords.inOutage().ofTenantsPausedFor(after, this.time.nanoTime())) {
 			boolean isOld = delivery.sourceTimestamp() <= sentBefore
 					|| this.time.nanoTime() - delivery.admittedNanos() >= after.toNanos();
-			if (isOld && !delivery.hasRestoreAction() && !this.parkedRecords.isPaused(delivery.source())) {
+			if (isOld && !delivery.hasRestoreAction() && !delivery.isTenantPaused()
+					&& !this.parkedRecords.isPaused(delivery.source())) {
 				giveUp(delivery);
 			}
 		}

@@ -1,9 +1,12 @@
 package io.queuestarter.internal.engine.settle;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+
+import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
@@ -11,6 +14,7 @@ import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
 import io.queuestarter.internal.engine.failure.AttemptFailure;
 import io.queuestarter.internal.engine.outage.Scope;
+import io.queuestarter.internal.engine.pace.TenantPaces;
 import io.queuestarter.internal.engine.waiting.ScopeId;
 import io.queuestarter.internal.engine.waiting.ScopeLimits;
 
@@ -39,6 +43,9 @@ final class Refusals {
 
 	/** For each scope, the narrower scopes that were refused since its last success. */
 	private final Map<ScopeId, Set<ScopeId>> refusedParts = new ConcurrentHashMap<>();
+
+	/** Volatile; null unless the lane has a {@code tenant-header}. */
+	private volatile @Nullable TenantPaces paces;
 
 	Refusals(Dispatcher<Delivery> dispatcher, ConcurrencyLimit laneLimit, ScopeLimits scopeLimits) {
 		this.dispatcher = dispatcher;
@@ -72,6 +79,30 @@ final class Refusals {
 			}
 		}
 		return Scope.LANE;
+	}
+
+	void holdTenantsIn(TenantPaces tenantPaces) {
+		this.paces = tenantPaces;
+	}
+
+	/**
+	 * Starts no record of the refused tenant for the delay that its service has asked
+	 * for. With circuit keys, its records for other services continue, and a service that
+	 * refuses many tenants is left to the limit of its key.
+	 * @param concerned the result of {@link #count}
+	 */
+	void holdTenant(Attempt attempt, Scope concerned, Duration delay, long nowNanos) {
+		TenantPaces tenants = this.paces;
+		if (tenants == null) {
+			return;
+		}
+		ScopeId scope = narrowestScopeOf(attempt);
+		if (scope.wholeTenant() != null) {
+			tenants.holdFor(attempt.delivery().tenant(), delay);
+		}
+		else if (concerned == Scope.TENANT) {
+			this.scopeLimits.holdUntil(scope, nowNanos + delay.toNanos());
+		}
 	}
 
 	private boolean mayHaveLimit(ScopeId scope) {

@@ -64,8 +64,9 @@ final class RetryMemory {
 
 	/** Whether a record runs or is about to, and has not failed since it was restored. */
 	private static boolean runsSoon(Delivery retry) {
-		return retry.waitedFor(WaitReason.FETCH) && !retry.isDropped() && (retry.state() == DeliveryState.IN_FLIGHT
-				|| (retry.state() == DeliveryState.QUEUED && retry.waitsFor() != WaitReason.PAUSE));
+		return retry.waitedFor(WaitReason.FETCH) && !retry.isDropped()
+				&& (retry.state() == DeliveryState.IN_FLIGHT || (retry.state() == DeliveryState.QUEUED
+						&& retry.waitsFor() != WaitReason.PAUSE && !retry.isHeldForTenant()));
 	}
 
 	static boolean isFirst(Delivery retry) {

@@ -29,7 +29,7 @@ public record ScopeId(@Nullable String tenant, @Nullable Circuit circuit) {
 	 * The tenant, if this scope covers all of its records; otherwise null. That is the
 	 * case without a circuit key, or if the key equals the tenant.
 	 */
-	@Nullable String wholeTenant() {
+	public @Nullable String wholeTenant() {
 		return (this.circuit == null || Objects.equals(this.circuit.key(), this.tenant)) ? this.tenant : null;
 	}
 

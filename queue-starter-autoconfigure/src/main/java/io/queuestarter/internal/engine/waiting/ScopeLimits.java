@@ -10,6 +10,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
+import org.jspecify.annotations.Nullable;
+
 import io.queuestarter.internal.base.lock.BriefLock;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
@@ -104,7 +106,8 @@ public final class ScopeLimits implements RecordHolder {
 	 * Returns whether a record may start, or nothing if no slot group limits it. Whole
 	 * tenants are left to the dispatcher, so at most two limits apply, listed in this
 	 * order: that of the record's tenant within its circuit key, and that of the entire
-	 * key. If both exist, the key's limit is used, unless the tenant runs only trials.
+	 * key. If both exist, the key's limit is used, unless the tenant is held or runs only
+	 * trials.
 	 */
 	private Optional<Boolean> applyGroupLimit(Delivery delivery, Circuit circuit) {
 		List<Limit> applicable = ScopeId.narrowestOf(delivery, circuit)
@@ -117,8 +120,7 @@ public final class ScopeLimits implements RecordHolder {
 		if (applicable.isEmpty()) {
 			return Optional.empty();
 		}
-		Limit chosen = applicable
-			.get((applicable.get(0).consecutiveRefusals == MAX_CONSECUTIVE_REFUSALS) ? 0 : applicable.size() - 1);
+		Limit chosen = applicable.get(applicable.get(0).isStrict() ? 0 : applicable.size() - 1);
 		applicable.stream().filter((limit) -> limit != chosen).forEach((limit) -> limit.group.release(delivery));
 		return Optional.of(chosen.group.admitOrPark(delivery, chosen.slots()));
 	}
@@ -185,6 +187,15 @@ public final class ScopeLimits implements RecordHolder {
 		});
 	}
 
+	/** Gives a tenant within a circuit key no slot until a time, if it has a limit. */
+	public void holdUntil(ScopeId scope, long untilNanos) {
+		change(scope, (limit) -> {
+			if (limit.heldUntilNanos == null || untilNanos - limit.heldUntilNanos > 0) {
+				limit.heldUntilNanos = untilNanos;
+			}
+		});
+	}
+
 	/** Raises the limit of a scope, if it has one. */
 	public void succeeded(ScopeId scope) {
 		if (has(scope)) {
@@ -212,7 +223,10 @@ public final class ScopeLimits implements RecordHolder {
 			change(each.scope, (limit) -> {
 				limit.group.forgetEnded();
 				limit.awaitsTrial &= nowNanos - limit.lastRefusalNanos < OutagePause.TRIAL_INTERVAL_NANOS;
-				if (isPaused || nowNanos - limit.lastRefusalNanos >= EXPIRY_NANOS) {
+				if (limit.heldUntilNanos != null && nowNanos - limit.heldUntilNanos >= 0) {
+					limit.heldUntilNanos = null;
+				}
+				if (isPaused || (limit.heldUntilNanos == null && nowNanos - limit.lastRefusalNanos >= EXPIRY_NANOS)) {
 					this.limits.remove(limit.scope);
 					this.oldestFirst.remove(limit);
 					forgotten.add(limit.scope);
@@ -292,6 +306,9 @@ public final class ScopeLimits implements RecordHolder {
 		 */
 		private boolean awaitsTrial;
 
+		/** The end of a delay in which the scope has no slot, or null. */
+		private @Nullable Long heldUntilNanos;
+
 		Limit(ScopeId scope, long nowNanos) {
 			this.scope = scope;
 			this.lastSuspectNanos = nowNanos - OutagePause.TRIAL_INTERVAL_NANOS;
@@ -304,8 +321,12 @@ public final class ScopeLimits implements RecordHolder {
 			this.refusalLimit.succeeded(Integer.MAX_VALUE);
 		}
 
+		boolean isStrict() {
+			return this.heldUntilNanos != null || this.consecutiveRefusals == MAX_CONSECUTIVE_REFUSALS;
+		}
+
 		int slots() {
-			return this.awaitsTrial ? 0
+			return (this.awaitsTrial || this.heldUntilNanos != null) ? 0
 					: (this.consecutiveRefusals == MAX_CONSECUTIVE_REFUSALS) ? 1 : this.refusalLimit.tasks();
 		}
 

@@ -18,6 +18,7 @@ import io.queuestarter.internal.base.names.WrittenRate;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.dispatch.RateLimiter;
+import io.queuestarter.internal.engine.pace.RateShare;
 import io.queuestarter.setting.QueueProperties.Rate;
 import io.queuestarter.setting.QueueProperties.Scope;
 

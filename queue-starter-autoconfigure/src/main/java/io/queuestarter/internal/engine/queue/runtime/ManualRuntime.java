@@ -56,6 +56,11 @@ public class ManualRuntime extends QueueRuntime {
 	}
 
 	@Override
+	public Executor threadPerTask(String name) {
+		return this.workers;
+	}
+
+	@Override
 	public WorkerThreads workers(QueueSettings settings) {
 		return new WorkerThreads(this.workers, timer(), () -> {
 		});

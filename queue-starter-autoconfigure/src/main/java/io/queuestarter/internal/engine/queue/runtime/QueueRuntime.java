@@ -1,6 +1,7 @@
 package io.queuestarter.internal.engine.queue.runtime;
 
 import java.time.Duration;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.function.BooleanSupplier;
@@ -13,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.QueueCircuitKey;
+import io.queuestarter.QueueTenantRate;
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.cluster.ClusterLink;
 import io.queuestarter.internal.base.cluster.Clusters;
@@ -80,6 +82,9 @@ public class QueueRuntime implements AutoCloseable {
 	private final Supplier<CircuitBreakerRegistry> breakers;
 
 	private final Supplier<@Nullable QueueCircuitKey> circuitKey;
+
+	/** Volatile; set before the first queue is created. */
+	private volatile Supplier<@Nullable QueueTenantRate> tenantRate = () -> null;
 
 	/**
 	 * Creates a runtime.
@@ -226,6 +231,21 @@ public class QueueRuntime implements AutoCloseable {
 		QueueCircuitKey key = this.circuitKey.get();
 		return new Circuits(settings.outage(), this.breakers.get(),
 				(key != null) ? (record) -> key.keyOf(settings.id(), Clones.of(record)) : null, this.time);
+	}
+
+	/** Sets what provides the application's bean. Call it before a queue is created. */
+	public void setTenantRate(Supplier<@Nullable QueueTenantRate> bean) {
+		this.tenantRate = bean;
+	}
+
+	/** The application's bean, or null. */
+	public @Nullable QueueTenantRate tenantRate() {
+		return this.tenantRate.get();
+	}
+
+	/** Runs each task of a queue that may block on a thread of its own. */
+	public Executor threadPerTask(String name) {
+		return (task) -> this.threads.create(name, task).start();
 	}
 
 	public WorkerThreads workers(QueueSettings settings) {

@@ -143,6 +143,14 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 		return (this.adopted != null) ? this.adopted.concurrency() : 0;
 	}
 
+	/** Whether any served lane has a {@code tenant-header}. */
+	public boolean hasTenants() {
+		return this.lanes.settings(this)
+			.values()
+			.stream()
+			.anyMatch((lane) -> lane.properties().dispatch().tenantHeader() != null);
+	}
+
 	/** Whether handlers run on virtual threads. */
 	public boolean isVirtual() {
 		return this.properties.dispatch().mode() != QueueProperties.Mode.PLATFORM;

@@ -243,6 +243,7 @@ public final class ReportChannel {
 			topic.measureSkew(sentNanos, written.timestamp());
 			reporter.written(key);
 			reporter.queue().lanes().rates().reported();
+			reporter.queue().lanes().tenantRates().reported();
 			// A topic that was created again has lost the reports on ended jobs.
 			if (written.partition() == Kind.STATUS.partition && topic.wasRecreated(written.offset())) {
 				this.reportersByQueue.values().forEach(Reporter::failed);

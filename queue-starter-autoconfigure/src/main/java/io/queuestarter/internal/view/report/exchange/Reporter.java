@@ -29,8 +29,9 @@ import io.queuestarter.internal.engine.consumer.snapshot.KeyFigures;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.journal.JournalBlock;
 import io.queuestarter.internal.engine.outage.CircuitState;
+import io.queuestarter.internal.engine.pace.RateShare;
+import io.queuestarter.internal.engine.pace.TenantLoans;
 import io.queuestarter.internal.engine.queue.Queue;
-import io.queuestarter.internal.engine.queue.limits.RateShare;
 import io.queuestarter.internal.view.observe.DeadLetterWatch;
 import io.queuestarter.internal.view.observe.Doctor;
 import io.queuestarter.internal.view.observe.OutcomeCounts;
@@ -102,6 +103,9 @@ public final class Reporter {
 
 	/** Volatile; the result of the last {@link #exchangeRates()}. */
 	private volatile Map<String, RateShare.Use> rates = Map.of();
+
+	/** Volatile; the same for the rates of tenants. */
+	private volatile TenantLoans tenantLoans = TenantLoans.NONE;
 
 	/** Volatile; until then, samples name the start of the application. */
 	private volatile boolean hasWrittenSample;
@@ -195,7 +199,8 @@ public final class Reporter {
 	 * limit, or may want a tenant that this instance does not list.
 	 */
 	boolean needsOtherStatuses() {
-		return this.hasUnlistedTenants || this.queue.lanes().rates().isDivided();
+		return this.hasUnlistedTenants || this.queue.lanes().rates().isDivided()
+				|| this.queue.lanes().tenantRates().isDivided();
 	}
 
 	/** Makes the next report due at once. */
@@ -214,7 +219,7 @@ public final class Reporter {
 	boolean isDue(Instant now, List<JobView> jobs) {
 		int current = Objects.hash(this.queue.state(),
 				this.queue.partitions().stream().map(PartitionView::partition).toList());
-		boolean changesQuickly = !jobsToReport(jobs).isEmpty()
+		boolean changesQuickly = !jobsToReport(jobs).isEmpty() || !this.tenantLoans.equals(TenantLoans.NONE)
 				|| this.rates.values().stream().anyMatch((use) -> use.lack() > 0 || !use.loans().isEmpty());
 		collectJournal();
 		boolean isIdle = this.queue.figures().isIdle()
@@ -239,6 +244,11 @@ public final class Reporter {
 	 */
 	void exchangeRates() {
 		List<Report> others = this.receivedReports.reports().stream().filter(Report::isFresh).toList();
+		this.tenantLoans = this.queue.lanes()
+			.tenantRates()
+			.exchange(this.instance.run(), others.stream()
+				.map((report) -> new TenantLoans.Peer(report.run(), report.age(), report.status().tenantLoans()))
+				.toList());
 		this.rates = this.queue.lanes()
 			.rates()
 			.exchange(this.instance.run(),
@@ -327,8 +337,8 @@ public final class Reporter {
 					.toList(),
 				new Status.Followed(QueueControl.of(own).commands().followed().stream().map(Command::id).toList(),
 						QueueControl.of(own).commands().results(), own.deadLetterPaused(true)),
-				this.rates, this.instance.deadLetters().depth(own), this.instance.deadLetters().age(), tenants,
-				this.outcomes.recent(), true, StuckCalls.of(own), this.instance.application(), Keys.of(keys),
+				this.rates, this.tenantLoans, this.instance.deadLetters().depth(own), this.instance.deadLetters().age(),
+				tenants, this.outcomes.recent(), true, StuckCalls.of(own), this.instance.application(), Keys.of(keys),
 				messages.byPosition());
 	}
 

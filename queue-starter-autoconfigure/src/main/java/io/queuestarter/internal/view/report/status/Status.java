@@ -11,8 +11,9 @@ import io.queuestarter.internal.engine.consumer.snapshot.BacklogFigures;
 import io.queuestarter.internal.engine.delivery.ErrorMessage;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
+import io.queuestarter.internal.engine.pace.RateShare;
+import io.queuestarter.internal.engine.pace.TenantLoans;
 import io.queuestarter.internal.engine.queue.QueueState;
-import io.queuestarter.internal.engine.queue.limits.RateShare;
 import io.queuestarter.internal.view.observe.RecentOutcomes;
 
 /**
@@ -31,6 +32,7 @@ import io.queuestarter.internal.view.observe.RecentOutcomes;
  * @param commands which commands of operators it has applied
  * @param rates its use of each rate limit that the group shares, by the lane that the
  * limit belongs to; the empty name is the queue
+ * @param tenantLoans what it lacks and lends of the rates of tenants
  * @param deadLetters unresolved dead letters of the group, or {@code null} without a
  * count
  * @param deadLettersAge age of that count
@@ -47,9 +49,9 @@ import io.queuestarter.internal.view.observe.RecentOutcomes;
 public record Status(String instance, QueueState state, Load load, LimitReason limitReason,
 		Map<WaitReason, Integer> waiting, List<Finding> findings, List<String> errors, List<String> outages,
 		Map<String, Integer> sources, List<PartitionStatus> partitions, List<Lane> lanes, Followed commands,
-		Map<String, RateShare.Use> rates, @Nullable Long deadLetters, Duration deadLettersAge, Tenants tenants,
-		RecentOutcomes recent, boolean awaitsCalls, StuckCalls stuckCalls, Application application, Keys keys,
-		Map<String, ErrorMessage> messages) {
+		Map<String, RateShare.Use> rates, TenantLoans tenantLoans, @Nullable Long deadLetters, Duration deadLettersAge,
+		Tenants tenants, RecentOutcomes recent, boolean awaitsCalls, StuckCalls stuckCalls, Application application,
+		Keys keys, Map<String, ErrorMessage> messages) {
 
 	/** The start of the error that says that commits fail. */
 	public static final String COMMITS_FAIL = "The last commit has failed";

@@ -19,8 +19,9 @@ import io.queuestarter.internal.engine.consumer.snapshot.BacklogFigures;
 import io.queuestarter.internal.engine.delivery.ErrorMessage;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
+import io.queuestarter.internal.engine.pace.RateShare;
+import io.queuestarter.internal.engine.pace.TenantLoans;
 import io.queuestarter.internal.engine.queue.QueueState;
-import io.queuestarter.internal.engine.queue.limits.RateShare;
 import io.queuestarter.internal.view.observe.OutcomeCounts;
 import io.queuestarter.internal.view.observe.RecentOutcomes;
 import io.queuestarter.internal.view.observe.Standstill;
@@ -86,7 +87,8 @@ class ReportTextTests {
 						null, "012", List.of(record), List.of(new PartitionStatus.Span(0, 0, null, null)), 1,
 						List.of(new PartitionStatus.Gap(0, 5)), 2, true)),
 				List.of(), new Status.Followed(List.of(), Map.of(text, 0), 0),
-				Map.of("", new RateShare.Use(0, Map.of("x", 0.25))), 0L, Duration.ZERO,
+				Map.of("", new RateShare.Use(0, Map.of("x", 0.25))),
+				new TenantLoans(Map.of("k", 0.5), Map.of("x", Map.of("l", 0.25))), 0L, Duration.ZERO,
 				new Tenants(true,
 						List.of(new TenantStatus("0a1b2c3d", "test", TenantState.DOWN, 900, true, 235, 0.0, 0.5,
 								Instant.EPOCH, "a.b-0@7", text, "a.b-0@8", Duration.ZERO, "a.b-0")),

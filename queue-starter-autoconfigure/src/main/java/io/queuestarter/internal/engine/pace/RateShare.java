@@ -1,4 +1,4 @@
-package io.queuestarter.internal.engine.queue.limits;
+package io.queuestarter.internal.engine.pace;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,6 +24,9 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
  * lent part to a third instance before its loan has ended.
  */
 public final class RateShare {
+
+	/** The need of an instance that keeps no reserve, because it expects no record. */
+	static final double NO_RECORDS = -1;
 
 	private static final long LOAN_NANOS = TimeUnit.SECONDS.toNanos(4);
 
@@ -54,12 +57,32 @@ public final class RateShare {
 	@GuardedBy("this")
 	private long changedNanos;
 
+	public RateShare() {
+		this(0, 0);
+	}
+
+	/** Creates a share of an instance that has had its own part since some time. */
+	RateShare(double own, long changedNanos) {
+		this.own = own;
+		this.changedNanos = changedNanos;
+	}
+
+	/** Whether an instance with that need would borrow. */
+	static boolean isLacking(double own, double need) {
+		return own > 0 && Math.min(1, need * MARGIN) > own;
+	}
+
+	/** Whether anything is still lent or borrowed. */
+	synchronized boolean hasLoans(long nowNanos) {
+		return sum(this.lent, nowNanos) + sum(this.borrowed, nowNanos) > 0;
+	}
+
 	/**
 	 * The part that applies now: the own part, minus what is lent, plus what is borrowed.
 	 * Borrowed parts do not count if a rebalance has changed the own part, because the
 	 * lender may have nothing left to lend.
 	 */
-	synchronized double currentPart(double ownNow, long nowNanos) {
+	public synchronized double currentPart(double ownNow, long nowNanos) {
 		if (this.lent.isEmpty() && this.borrowed.isEmpty()) {
 			return ownNow;
 		}
@@ -86,7 +109,7 @@ public final class RateShare {
 	 * @param ownNow its current share of the partitions
 	 * @param need the part of the whole rate that it has lately needed
 	 */
-	synchronized Use exchange(String self, double ownNow, double need, List<Peer> peers, long nowNanos) {
+	public synchronized Use exchange(String self, double ownNow, double need, List<Peer> peers, long nowNanos) {
 		this.borrowed = (ownNow != this.own) ? List.of()
 				: peers.stream()
 					.map((peer) -> new Loan(peer.instance(), peer.use().loans().getOrDefault(self, 0.0),
@@ -98,7 +121,8 @@ public final class RateShare {
 		this.own = ownNow;
 		// New partitions have not delivered records yet, so the need is unknown, not
 		// small.
-		double minPart = (nowNanos - this.changedNanos < LOAN_NANOS) ? ownNow : ownNow * RESERVE;
+		double reserve = (need != NO_RECORDS) ? ownNow * RESERVE : 0;
+		double minPart = (nowNanos - this.changedNanos < LOAN_NANOS) ? ownNow : reserve;
 		double wanted = (ownNow > 0) ? Math.min(1, Math.max(need * MARGIN, minPart)) : 0;
 		double lacking = peers.stream().mapToDouble((peer) -> peer.use().lack()).sum();
 		double spare = Math.min(ownNow - wanted, lacking);
@@ -122,7 +146,7 @@ public final class RateShare {
 	 * Renews the offered loans once the broker has stored the report. A borrower counts
 	 * the time of a loan from then, however long the write took.
 	 */
-	synchronized void reported(long nowNanos) {
+	public synchronized void reported(long nowNanos) {
 		this.offered.forEach((instance, part) -> this.lent.add(new Loan(instance, part, nowNanos)));
 		this.offered = Map.of();
 	}

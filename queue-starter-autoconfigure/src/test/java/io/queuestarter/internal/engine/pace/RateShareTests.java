@@ -1,4 +1,4 @@
-package io.queuestarter.internal.engine.queue.limits;
+package io.queuestarter.internal.engine.pace;
 
 import java.time.Duration;
 import java.util.ArrayList;
