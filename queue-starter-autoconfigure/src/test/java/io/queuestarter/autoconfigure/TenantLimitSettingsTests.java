@@ -43,7 +43,7 @@ class TenantLimitSettingsTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "tenant, dispatch.tenant-rate, quick, a rate such as",
+	@CsvSource({ "tenant, dispatch.tenant-rate, quick, a rate such as", "tenant, dispatch.tenant-rate, 0, above 0",
 			"'', dispatch.tenant-rate, 30/m, no header names the tenant",
 			"tenant, lanes.named.test.dispatch.tenant-rate, 30/m, it applies to the whole queue" })
 	void rateThatCannotApplyIsRefused(String header, String key, String value, String cause) {

@@ -5,7 +5,6 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.IntSupplier;
@@ -27,7 +26,6 @@ import io.queuestarter.autoconfigure.KafkaQueueProperties;
 import io.queuestarter.internal.base.clock.Backoff;
 import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.base.names.Names;
-import io.queuestarter.internal.base.names.WrittenRate;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
 import io.queuestarter.internal.engine.failure.ExceptionTypes;
 import io.queuestarter.internal.engine.failure.FailureRule;
@@ -66,8 +64,6 @@ public record QueueSettingsResolver(KafkaQueueProperties properties, Environment
 	private static final String RULE = "retry.rule";
 
 	private static final String TENANT_HEADER = "dispatch.tenant-header";
-
-	private static final String TENANT_RATE = "dispatch.tenant-rate";
 
 	private static final String TENANT_LIMIT = "dispatch.tenant-max-in-flight";
 
@@ -114,12 +110,12 @@ public record QueueSettingsResolver(KafkaQueueProperties properties, Environment
 		if (settings.properties().dispatch().tenantRate() == null || settings.hasTenants()) {
 			return;
 		}
-		if (!lookup.isFromDefaults(TENANT_RATE)) {
-			throw lookup.superfluous(TENANT_RATE, "no header names the tenant",
+		if (!lookup.isFromDefaults(RateSettings.TENANT_RATE)) {
+			throw lookup.superfluous(RateSettings.TENANT_RATE, "no header names the tenant",
 					"Set " + TENANT_HEADER + ", or limit the whole queue with dispatch.rate.records.");
 		}
-		LOGGER.warn("Queue '{}' ignores kafka-queue.defaults.{}, because it has no {}", settings.id(), TENANT_RATE,
-				TENANT_HEADER);
+		LOGGER.warn("Queue '{}' ignores kafka-queue.defaults.{}, because it has no {}", settings.id(),
+				RateSettings.TENANT_RATE, TENANT_HEADER);
 	}
 
 	/**
@@ -239,12 +235,6 @@ public record QueueSettingsResolver(KafkaQueueProperties properties, Environment
 	 */
 	private static void checkQueue(SettingLookup lookup, QueueSettings queue) {
 		QueueProperties values = queue.properties();
-		try {
-			Optional.ofNullable(values.dispatch().tenantRate()).ifPresent(WrittenRate::parse);
-		}
-		catch (IllegalArgumentException ex) {
-			throw lookup.refusal(TENANT_RATE, String.valueOf(ex.getMessage()));
-		}
 		lookup.require(
 				values.dispatch().tenantHeader() == null || values.isOrdered() || queue.retry().sideTopic() != null,
 				TENANT_HEADER, "unset or empty if an unordered queue has no side topic");
@@ -263,7 +253,7 @@ public record QueueSettingsResolver(KafkaQueueProperties properties, Environment
 
 	/** Rejects keys of a lane that can only be set for the whole queue. */
 	private static void refuseQueueOnlyKeys(SettingLookup ofLane) {
-		for (String key : List.of(SIDE_TOPIC, RULE, TENANT_RATE, "dlq.create", "dlq.on-too-large")) {
+		for (String key : List.of(SIDE_TOPIC, RULE, RateSettings.TENANT_RATE, "dlq.create", "dlq.on-too-large")) {
 			ofLane.find(key);
 			if (!ofLane.laneThatSets(key).isEmpty()) {
 				throw ofLane.superfluous(key, "it applies to the whole queue", "Remove it, or set it for the queue.");

@@ -7,10 +7,12 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.base.names.WrittenRate;
 
 /**
- * Checks the settings in {@code dispatch.rate} of a queue or lane, and brings the rates
- * into their short form.
+ * Checks the settings in {@code dispatch.rate} and the tenants' rate of a queue or lane,
+ * and brings the rates into their short form.
  */
 final class RateSettings {
+
+	static final String TENANT_RATE = "dispatch.tenant-rate";
 
 	private static final String RECORDS = "dispatch.rate.records";
 
@@ -26,6 +28,7 @@ final class RateSettings {
 	 * only reads its costs from another header shares the limits of the queue.
 	 */
 	static String resolve(SettingLookup lookup) {
+		positiveRate(lookup, TENANT_RATE);
 		positiveRate(lookup, RECORDS);
 		if (positiveRate(lookup, COST) != null) {
 			lookup.require(lookup.find(COST_HEADER) instanceof String name && !name.isEmpty(), COST_HEADER,
