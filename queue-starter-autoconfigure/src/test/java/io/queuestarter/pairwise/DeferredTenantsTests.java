@@ -1,6 +1,7 @@
 package io.queuestarter.pairwise;
 
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
@@ -10,7 +11,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 
+import io.queuestarter.internal.base.context.LenientHeaders;
+import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.internal.engine.copies.DeadLetterHeaders;
 import io.queuestarter.internal.engine.ledger.DeferredKey;
 import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Effort;
@@ -153,6 +157,33 @@ class DeferredTenantsTests {
 		assertThat(deadly.letter).isNotNull();
 		assertThat(this.world.trips).filteredOn((trip) -> trip.letter != null).hasSize(2);
 		assertThat(this.world.crashes).isLessThan(12);
+	}
+
+	@ParameterizedTest
+	@Cases(value = "unordered", variants = "key")
+	void heldTenantLosesNoRecordToRetention(String ordering) {
+		start(setup().withReports().with("ordering", ordering).with("dispatch.tenant-rate", "3/m"));
+		List.of(World.TOPIC, World.SIDE)
+			.forEach((topic) -> this.world.kafka.configs.put(topic, Map.of("retention.ms", "300000")));
+		this.world.step = 200;
+		List<Trip> held = this.world.send(BACKLOG / 2, (trip, number) -> {
+			trip.tenant = "slow";
+			trip.key = "key" + number % 5;
+			
+		});
+		this.world.run(230_000);
+		assertThat(held).noneMatch((trip) -> trip.letter != null);
+		List<Trip> young = send(2, 0, (number) -> "slow");
+		this.world.run(65_000);
+
+		assertThat(held).allMatch(Trip::isFinished);
+		assertThat(held).filteredOn((trip) -> trip.letter != null)
+			.hasSizeGreaterThan(held.size() - 20)
+			.allMatch(
+					(trip) -> "retention".equals(LenientHeaders.text(trip.letter.headers(), DeadLetterHeaders.REASON)));
+		this.world.run(45_000);
+assertThat(young).allMatch((trip) -> trip.successes == 1);
+		assertThat(Ledgers.findings(this.world, Finding.Kind.RETENTION)).isNotEmpty();
 	}
 
 	private List<Trip> startSlowTenants(int tenants, int metadataLimit) {

@@ -34,8 +34,8 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		 * {@code retention.ms}. The broker will soon delete it. With {@code fresh-first},
 		 * it can also mean that
 		 * <a href="maintainers/fresh-first.md#when-retention-threatens-the-backlog">old
-		 * records now run first</a>, before they expire. In an ordered queue, it can mean
-		 * that <a href="maintainers/retention.md">records which held their key were
+		 * records now run first</a>, before they expire. It can also mean that
+		 * <a href="maintainers/retention.md">records of a held key or tenant were
 		 * dead-lettered</a> for that reason.
 		 * <p>
 		 * Fix what holds the record, or raise the setting that the finding names.

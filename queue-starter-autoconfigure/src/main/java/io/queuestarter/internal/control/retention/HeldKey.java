@@ -36,7 +36,7 @@ final class HeldKey {
 	 * With an unknown retention, an outage pause may last a day instead of an hour.
 	 * Otherwise an ordinary outage would leave a gap in every key.
 	 */
-	private static final int OUTAGE_FACTOR = 24;
+	static final int OUTAGE_FACTOR = 24;
 
 	/** The rest of the hour, for a record that a former owner has tried. */
 	private static final Duration AFTER_TAKEOVER = Duration.ofMinutes(5);

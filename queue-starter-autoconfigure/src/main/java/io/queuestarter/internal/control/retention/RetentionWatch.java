@@ -26,8 +26,9 @@ import io.queuestarter.internal.engine.queue.Queue;
 /**
  * Keeps the held keys of an ordered queue from losing records to retention. It finds the
  * keys whose first record does not get on, asks {@link Expiries} about their records, and
- * lets each {@link HeldKey} dead-letter them in time. While no key is held, it sends no
- * request. <em>Thread-safe</em>; one thread runs its task.
+ * lets each {@link HeldKey} dead-letter them in time. {@link HeldTenants} does the same
+ * for tenants and lanes. While no record is held, it sends no request.
+ * <em>Thread-safe</em>; one thread runs its task.
  */
 /*
  * Unread records need no check of their own. Kafka deletes a log from its start, so the
@@ -58,11 +59,14 @@ public final class RetentionWatch {
 
 	private final Expiries expiries;
 
+	/** Null without tenants and lanes. */
+	private final @Nullable HeldTenants tenants;
+
 	private final RecurringTask task;
 
 	private final Map<Key, HeldKey> keys = new LinkedHashMap<>();
 
-	/** The last letter of each source partition, while it is reported. */
+	/** The last letter of each partition, while it is reported. */
 	private final Map<TopicPartition, Letter> lastLetters = new LinkedHashMap<>();
 
 	/** Volatile; whether the task runs again by itself. */
@@ -76,6 +80,8 @@ public final class RetentionWatch {
 		this.queue = queue;
 		this.order = DeliveryOrder.of(queue.settings().properties().ordering());
 		this.expiries = new Expiries(queue);
+		HeldTenants held = new HeldTenants(queue, this.expiries, this.order);
+		this.tenants = held.exist() ? held : null;
 		this.task = new RecurringTask(this::proceed, queue::isClosed);
 		this.progressNanos = queue.time().nanoTime() - LOOK_INTERVAL.toNanos();
 	}
@@ -89,15 +95,19 @@ public final class RetentionWatch {
 	 * second. Never blocks.
 	 */
 	public void check() {
-		if (this.order == null) {
+		if (this.order == null && this.tenants == null) {
 			return;
 		}
 		List<PartitionView> views = this.queue.partitions();
 		this.expiries.noteEnds(views);
-		if (!this.isActive && views.stream()
-			.anyMatch((view) -> view.head() != null && view.head().age().compareTo(LOOK_INTERVAL) >= 0)) {
+		if (!this.isActive && views.stream().anyMatch(this::hasWaited)) {
 			this.task.wake();
 		}
+	}
+
+	private boolean hasWaited(PartitionView view) {
+		return (this.order != null && view.head() != null && view.head().age().compareTo(LOOK_INTERVAL) >= 0)
+				|| (this.tenants != null && this.tenants.mayWaitIn(view));
 	}
 
 	/** Returns the time until the next call. May wait for the broker. */
@@ -128,7 +138,18 @@ public final class RetentionWatch {
 		this.expiries.keepOnly(views.keySet());
 		this.keys.values().forEach((key) -> key.removeEnded(now));
 		this.keys.values().removeIf((key) -> key.hasRecovered() || now - key.seenNanos() > MEMORY.toNanos());
-		partitions.forEach((records) -> addHeldKeys(records, now));
+		int reported = this.lastLetters.size();
+		for (OpenRecords records : partitions) {
+			Letter letter = (this.tenants != null)
+					? this.tenants.proceed(Objects.requireNonNull(views.get(records.partition())), records) : null;
+			if (letter != null) {
+				this.progressNanos = now;
+				this.lastLetters.put(records.partition(), letter);
+			}
+			if (this.order != null) {
+				addHeldKeys(records, now);
+			}
+		}
 		if (!this.keys.isEmpty()) {
 			Map<Key, List<Delivery>> found = recordsOfKeys(partitions);
 			this.keys.forEach((key, held) -> {
@@ -138,7 +159,8 @@ public final class RetentionWatch {
 			Map<TopicPartition, List<Threat>> threats = threats(partitions, views);
 			this.keys.values().forEach((key) -> key.assess(threats));
 		}
-		if (this.lastLetters.values().removeIf((letter) -> now - letter.nanos() > FINDING_TIME.toNanos())) {
+		if (this.lastLetters.values().removeIf((letter) -> now - letter.nanos() > FINDING_TIME.toNanos())
+				|| this.lastLetters.size() != reported) {
 			report();
 		}
 	}
@@ -206,7 +228,7 @@ public final class RetentionWatch {
 			Threat cause = key.proceed(this.lastLetters.containsKey(key.source()), now);
 			if (cause != null) {
 				this.progressNanos = now;
-				this.lastLetters.put(key.source(), new Letter(cause.cause(), key.letters().topic(), now));
+				this.lastLetters.put(key.source(), new Letter(cause.cause(), key.letters().topic(), now, true));
 			}
 		}
 		if (this.lastLetters.size() != reported) {
@@ -217,19 +239,12 @@ public final class RetentionWatch {
 	private void report() {
 		List<Finding> findings = new ArrayList<>();
 		this.lastLetters.forEach((partition, letter) -> findings.add(new Finding(Finding.Kind.RETENTION,
-				partition.topic(), partition.partition(), null, this.queue.time().now(),
-				"records that held their key were dead-lettered to '" + letter.topic()
-						+ "' with the reason retention, so their keys have a gap. " + letter.cause()
-						+ ". Fix what fails, and do not purge these letters unchecked: a merge counts one as superseded"
-						+ " once Kafka has deleted its original, even if no later record has run")));
+				partition.topic(), partition.partition(), null, this.queue.time().now(), letter.explanation())));
 		this.queue.findings().report("retention", findings);
 	}
 
 	/** The same key has its own order in each lane. */
 	private record Key(int lane, Object orderKey) {
-	}
-
-	private record Letter(String cause, String topic, long nanos) {
 	}
 
 }

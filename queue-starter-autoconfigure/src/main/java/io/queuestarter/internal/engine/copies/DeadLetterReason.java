@@ -56,7 +56,7 @@ public enum DeadLetterReason {
 	/** It was due for longer than {@code max-age}. */
 	TOO_OLD,
 
-	/** Its key was held until Kafka was about to delete a waiting record. */
+	/** Its key or tenant was held until Kafka was about to delete a waiting record. */
 	RETENTION;
 
 	/**

@@ -1,22 +1,13 @@
 package io.queuestarter.benchmarks.compare;
 
-import java.awt.Color;
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.Locale;
-import java.util.stream.IntStream;
 
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.knowm.xchart.BitmapEncoder;
 import org.knowm.xchart.XYChart;
-import org.knowm.xchart.XYChartBuilder;
-import org.knowm.xchart.style.markers.SeriesMarkers;
-import org.springframework.util.Assert;
-import tools.jackson.databind.json.JsonMapper;
 
 /**
  * How long the records of healthy accounts wait in a partition with key order, while one
@@ -53,60 +44,25 @@ public final class KeyTroubleLoad {
 	 * @throws Exception if a process or the chart fails
 	 */
 	public static void main(String[] args) throws Exception {
-		XYChart chart = new XYChartBuilder().width(760)
-			.height(360)
-			.xAxisTitle("second in which a healthy record was sent")
-			.yAxisTitle("longest wait, ms")
-			.build();
-		chart.getStyler().setChartBackgroundColor(Color.WHITE);
-		chart.getStyler().setYAxisLogarithmic(true).setYAxisDecimalPattern("#,###");
+		XYChart chart = HealthyWaits.newChart();
 		System.out.printf(
 				"| arm | healthy records started | median wait | p99 | longest | read again to catch up |%n|---|---|---|---|---|---|%n");
 		try (BrokerProcess broker = BrokerProcess.start(); Cluster cluster = new Cluster(broker.address())) {
 			for (String arm : System.getProperty("arms", "queue,parallel-key,parallel-key-large,listener").split(",")) {
-				KeyTroubleRun.Figures figures = run(cluster, arm);
+				KeyTroubleRun.Figures figures = HealthyWaits.run(KeyTroubleRun.class, KeyTroubleRun.Figures.class,
+						cluster, arm, "key-trouble-" + arm);
 				print(arm, figures);
-				int perSecond = figures.waits().length / SECONDS;
-				chart
-					.addSeries(arm, IntStream.range(0, SECONDS).boxed().toList(),
-							IntStream.range(0, SECONDS)
-								.mapToObj((second) -> Arrays
-									.stream(figures.waits(), second * perSecond, (second + 1) * perSecond)
-									.reduce(1, Math::max))
-								.toList())
-					.setMarker(SeriesMarkers.NONE);
+				HealthyWaits.draw(chart, arm, figures.waits(), SECONDS);
 			}
 		}
 		BitmapEncoder.saveBitmap(chart, "key-trouble.png", BitmapEncoder.BitmapFormat.PNG);
 	}
 
 	private static void print(String arm, KeyTroubleRun.Figures figures) {
-		long[] waits = Arrays.stream(figures.waits()).sorted().toArray();
-		String limit = (figures.started() < waits.length) ? "over " : "";
+
 		String reread = (figures.rereadBytes() > 0) ? String.format(Locale.ROOT, "%.0f MB, in %.0f s",
 				figures.rereadBytes() / 1e6, figures.catchUpMillis() / 1e3) : "";
-		System.out.printf(Locale.ROOT, "| %s | %,d of %,d | %s | %s | %s | %s |%n", arm, figures.started(),
-				waits.length, ((figures.started() < waits.length / 2) ? limit : "") + time(waits[waits.length / 2]),
-				limit + time(waits[waits.length / 100 * 99]), limit + time(waits[waits.length - 1]), reread);
-	}
-
-	private static String time(long millis) {
-		return (millis < 1_000) ? millis + " ms" : String.format(Locale.ROOT, "%.1f s", millis / 1e3);
-	}
-
-	private static KeyTroubleRun.Figures run(Cluster cluster, String arm) throws IOException, InterruptedException {
-		String topic = "key-trouble-" + arm;
-		cluster.create(topic, 1);
-		Path figures = Path.of(topic + ".json").toAbsolutePath();
-		Path log = Path.of(topic + ".log").toAbsolutePath();
-		Process process = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-				"-Xmx256m", "-XX:+ExitOnOutOfMemoryError", "-classpath", System.getProperty("java.class.path"),
-				KeyTroubleRun.class.getName(), arm, cluster.address(), topic, figures.toString())
-			.redirectErrorStream(true)
-			.redirectOutput(log.toFile())
-			.start();
-		Assert.state(process.waitFor() == 0, "An arm has failed; see " + log);
-		return JsonMapper.shared().readValue(figures, KeyTroubleRun.Figures.class);
+		System.out.printf("| %s | %s | %s |%n", arm, HealthyWaits.cells(figures.waits(), figures.started()), reread);
 	}
 
 	/**

@@ -5,7 +5,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
@@ -22,12 +21,9 @@ import javax.management.ObjectName;
 
 import io.confluent.parallelconsumer.ParallelConsumerOptions;
 import io.confluent.parallelconsumer.ParallelConsumerOptions.ProcessingOrder;
-import io.confluent.parallelconsumer.ParallelStreamProcessor;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
-import org.apache.kafka.common.serialization.StringDeserializer;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
@@ -75,8 +71,8 @@ public final class KeyTroubleRun {
 		KeyTroubleRun run = new KeyTroubleRun();
 		try (Cluster cluster = new Cluster(args[1]);
 				KafkaProducer<byte[], byte[]> producer = cluster.producer();
-				AutoCloseable arm = args[0].startsWith("parallel-key")
-						? run.startParallel(args[0].endsWith("large") ? 200_000 : 24_000, args[1], args[2])
+				AutoCloseable arm = args[0].startsWith("parallel-key") ? HealthyWaits.startParallel(ProcessingOrder.KEY,
+						args[0].endsWith("large") ? 200_000 : 24_000, args[1], args[2], run::book)
 						: run.startSpring(args[0], args[1], args[2])) {
 			JsonMapper.shared().writeValue(Path.of(args[3]), run.measure(producer, args[2], args[0].equals("queue")));
 		}
@@ -91,23 +87,6 @@ public final class KeyTroubleRun {
 					"kafka-queue.enabled", !arm.equals("listener"), "kafka-queue.defaults.retry.max-interval", "2s"))
 			.initializers((context) -> context.getBeanFactory().registerSingleton("run", this))
 			.run();
-	}
-
-	private AutoCloseable startParallel(int buffer, String address, String topic) {
-		KafkaConsumer<String, byte[]> consumer = new KafkaConsumer<>(Map.of("bootstrap.servers", address, "group.id",
-				topic, "auto.offset.reset", "earliest", "enable.auto.commit", false), new StringDeserializer(),
-				new ByteArrayDeserializer());
-		ParallelStreamProcessor<String, byte[]> processor = ParallelStreamProcessor
-			.createEosStreamProcessor(ParallelConsumerOptions.<String, byte[]>builder()
-				.consumer(consumer)
-				.ordering(ProcessingOrder.KEY)
-				.maxConcurrency(250)
-				.messageBufferSize(buffer)
-				.ignoreReflectiveAccessExceptionsForAutoCommitDisabledCheck(true)
-				.build());
-		processor.subscribe(List.of(topic));
-		processor.poll((context) -> book(context.getSingleConsumerRecord()));
-		return processor::closeDontDrainFirst;
 	}
 
 	/** Healthy calls are so quick that a plain listener could keep up with them. */
