@@ -36,7 +36,9 @@ class DeferredTenantsTests {
 
 	@Test
 	void slowTenantRunsAtItsOwnPaceBehindOneThatIsDown() {
-		start(setup());
+		// Running calls would hold a small window, so a small buffer takes its place.
+		Setup setup = new Setup().with("dispatch.tenant-header", "tenant");
+		start((BACKLOG < 100_000) ? setup.with("buffer.max-size", "500KB") : setup);
 		this.world.down.add("down");
 		send(5, 0, (number) -> "up");
 		send(BACKLOG, 0, (number) -> "down");

@@ -89,11 +89,12 @@ class ProviderOutageTests {
 	@Cases(value = { "80", "5000" }, variants = "50000")
 	void settingAppliesGiveUpAfterToAPausedTenant(int count) {
 		start(setup(TENANTS).with("retry.give-up-after", "10s").with("retry.give-up-on-tenants", true));
-		this.world.step = 100;
 		millisToProcess(send(2, 20, (number) -> "up"));
 		send(count, 0, (number) -> "down");
 		for (int second = 0; second < 14 + count / 1_000; second++) {
 			assertThat(millisToProcess(send(2, 20, (number) -> "up"))).isLessThan(500 + count / 5);
+			// The first records are found in the log, of which each step reads one poll.
+			this.world.step = 100;
 			run(1_000, () -> false);
 			if (second == 5) {
 				assertThat(pausedCircuits()).containsExactly("billing.down");
@@ -158,9 +159,8 @@ class ProviderOutageTests {
 	}
 
 	@Test
-	void burstOfAHealthyTenantDoesNotMoveBehindALargePausedBacklog() {
-		// With this buffer, the side topic is read only about 10,000 paused records
-		// ahead.
+	void burstOfAHealthyTenantPassesALargePausedBacklog() {
+		// The paused records do not fit into this buffer.
 		start(new Setup().with(TENANTS, "tenant").with("buffer.max-size", "600KB"));
 		millisToProcess(send(14_000, 20, (number) -> (number % 100 == 99) ? "up" : "down"));
 		this.world.run(2_000);

@@ -42,14 +42,41 @@ public record Lane(Dispatcher<Delivery> dispatcher, Circuits circuits, ParkedRec
 		return this.dispatcher.isPaused() || this.circuits.isPausedForAll();
 	}
 
+	/** Whether its tenants pause alone in an outage, and their records can move. */
+	public boolean movesPausedTenants() {
+		return this.tenantSurplus != null && this.circuits.hasNoKeys()
+				&& !this.circuits.of(null).pauseOfAll().permitsFirstAttempts();
+	}
+
+	/** Whether a new record of a tenant would start, once it is read and has a slot. */
+	public boolean letsStart(String tenant) {
+		return !isPaused() && (this.tenantSurplus == null || !this.tenantSurplus.isStopped(tenant))
+				&& (!movesPausedTenants() || this.circuits.of(null).letsStart(tenant));
+	}
+
+	/**
+	 * Whether a record that an outage pause holds should leave its source partition. If
+	 * nothing else succeeds, everything may be down, and the whole topic would be copied
+	 * in vain. So the record then moves only for one that is known to wait behind it.
+	 * Call it on the thread of its consumer, and only if {@link #movesPausedTenants}.
+	 */
+	public boolean isInTheWay(Delivery delivery) {
+		return delivery.range().isInTheWay() || this.circuits.of(null).isPausedBesideSuccesses(delivery.tenant());
+	}
+
+	/** The value of the header by which a record shares the slots; empty without one. */
+	public String tenantOf(ConsumerRecord<?, ?> record) {
+		String tenant = (this.sharingHeader != null) ? LenientHeaders.text(record.headers(), this.sharingHeader) : null;
+		return Objects.requireNonNullElse(tenant, "");
+	}
+
 	/** Sets cost and tenant of a record that was just polled, from its headers. */
 	void readHeaders(Delivery delivery, ConsumerRecord<?, ?> record) {
 		if (this.costs != null && delivery.context().isServed()) {
 			delivery.setCost(this.costs.of(record));
 		}
 		if (this.sharingHeader != null) {
-			String tenant = LenientHeaders.text(record.headers(), this.sharingHeader);
-			delivery.tenant(Objects.requireNonNullElse(tenant, ""), this.hasTenants);
+			delivery.tenant(tenantOf(record), this.hasTenants);
 		}
 	}
 

@@ -9,12 +9,14 @@ import io.queuestarter.internal.engine.copies.Destination;
 import io.queuestarter.internal.engine.copies.Failure;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
+import io.queuestarter.internal.engine.outage.Circuit;
 
 /**
  * The admission rule that moves <em>surplus</em> records to the side topic. These are the
  * records with which a large tenant or a slow lane would fill the window or buffer, so
- * that the records of others could not be read. Nothing moves during a pause, in which no
- * other record could run either.
+ * that the records of others could not be read. The same holds for a tenant that an
+ * outage has paused. Nothing moves during a pause in which no other record could run
+ * either.
  *
  * @param slowLanes finds the surplus of lanes
  * @param isOrdered whether the queue is ordered, so that nothing may move
@@ -50,28 +52,32 @@ public record SurplusRule(SlowLanes slowLanes, boolean isOrdered, Predicate<Stri
 	 * slot
 	 */
 	public @Nullable AdmissionDecision decide(Delivery delivery, Lane lane, boolean isAdmitted, long nowNanos) {
-		TenantSurplus tenantSurplus = lane.tenantSurplus();
-		// In a lane with tenants, the quick tenants must not move with the slow tenants.
-		boolean isSurplus = (tenantSurplus != null)
-				? tenantSurplus.isSurplus(delivery, isAdmitted, this.slowLanes.isSurplus(delivery, nowNanos), nowNanos)
-				: this.slowLanes.isSurplus(delivery, nowNanos);
 		// If the former owner of the partition may still run the record, a copy would
 		// run it again.
-		if (!isSurplus || lane.isPaused() || lane.parkedRecords().isPaused(delivery.source())
-				|| delivery.isWithFormerOwner() || !delivery.mayMove(nowNanos)) {
-			return null;
-		}
-		// Behind the backlog of a paused tenant, a healthy record could wait until that
-		// outage ends.
-		// Paused records are parked first, so that they are counted, and move once they
-		// block their partition.
-		if (tenantSurplus != null && (lane.parkedRecords().inOutage().hasLargeBacklog()
-				|| lane.circuits().of(null).pauseOf(delivery.tenant()).isPaused())) {
+		if (!isSurplus(delivery, lane, isAdmitted, nowNanos) || lane.isPaused()
+				|| lane.parkedRecords().isPaused(delivery.source()) || delivery.isWithFormerOwner()
+				|| !delivery.mayMove(nowNanos)) {
 			return null;
 		}
 		Destination side = lane.routes().side(delivery);
 		return (side != null && !this.isFailing.test(side.topic()))
 				? AdmissionDecision.move(side, Failure.NONE, nowNanos) : null;
+	}
+
+	private boolean isSurplus(Delivery delivery, Lane lane, boolean isAdmitted, long nowNanos) {
+		TenantSurplus tenantSurplus = lane.tenantSurplus();
+		if (tenantSurplus == null) {
+			return this.slowLanes.isSurplus(delivery, nowNanos);
+		}
+		Circuit circuit = lane.circuits().of(null);
+		if (circuit.pauseOf(delivery.tenant()).isPaused() && lane.movesPausedTenants()) {
+			// A tenant that has not failed needs a record for its first trial.
+			return !lane.letsStart(delivery.tenant()) && lane.isInTheWay(delivery)
+					&& tenantSurplus.isSurplusInOutage(delivery, isAdmitted);
+		}
+		// In a lane with tenants, the quick tenants must not move with the slow tenants.
+		return tenantSurplus.isSurplus(delivery, isAdmitted, this.slowLanes.isSurplus(delivery, nowNanos), circuit,
+				nowNanos);
 	}
 
 }

@@ -1,5 +1,6 @@
 package io.queuestarter.internal.engine.admission;
 
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
@@ -9,6 +10,8 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
+import io.queuestarter.internal.engine.dispatch.TenantLoad;
+import io.queuestarter.internal.engine.outage.Circuit;
 import io.queuestarter.internal.engine.pace.TenantHold;
 import io.queuestarter.internal.engine.pace.TenantPace;
 import io.queuestarter.internal.engine.pace.TenantPaces;
@@ -102,20 +105,22 @@ public final class TenantSurplus {
 	 * Whether a record should move. Call it on the thread of its consumer.
 	 * @param isCounted whether {@link #count} was already called for the record
 	 * @param isOfSlowLane whether the whole lane delays other lanes
+	 * @param circuit knows the tenants that an outage has paused
 	 */
-	boolean isSurplus(Delivery delivery, boolean isCounted, boolean isOfSlowLane, long nowNanos) {
+	boolean isSurplus(Delivery delivery, boolean isCounted, boolean isOfSlowLane, Circuit circuit, long nowNanos) {
 		String tenant = delivery.tenant();
-		int records = this.unfinished.getOrDefault(tenant, 0) + (isCounted ? 0 : 1);
+		int records = recordsWith(delivery, isCounted);
 		if (exceedsPace(delivery, records)) {
 			return true;
 		}
 		boolean isTooMany = records > this.maxUnfinished;
-		boolean isNearlyFull = isBufferCrowded() || delivery.range().window().isSoonFull();
+		boolean isNearlyFull = isNearlyFull(delivery);
 		if (!isTooMany && !isNearlyFull && !isOfSlowLane && !this.policy.isMoving(tenant)) {
 			return false;
 		}
-		return this.policy.isSurplus(tenant, compare(nowNanos).assess(tenant, isTooMany, this.policy.isMoving(tenant)),
-				delivery, isNearlyFull, isOfSlowLane, nowNanos);
+		return this.policy.isSurplus(tenant,
+				compare(circuit, nowNanos).assess(tenant, isTooMany, this.policy.isMoving(tenant)), delivery,
+				isNearlyFull, isOfSlowLane, nowNanos);
 	}
 
 	/**
@@ -126,7 +131,7 @@ public final class TenantSurplus {
 	private boolean exceedsPace(Delivery delivery, int records) {
 		TenantPace pace = this.paces.of(delivery.tenant());
 		TenantHold hold = pace.hold();
-		if (hold == TenantHold.PAUSE || hold == TenantHold.ZERO_RATE) {
+		if (hasNoEnd(hold)) {
 			return true;
 		}
 		Double rate = pace.rate();
@@ -137,16 +142,45 @@ public final class TenantSurplus {
 				|| delivery.range().window().isSoonFull() || delivery.range().memory().isNearlySpent());
 	}
 
+	/** Whether an operator or a rate of zero holds a tenant. */
+	boolean isStopped(String tenant) {
+		return hasNoEnd(this.paces.of(tenant).hold());
+	}
+
+	private static boolean hasNoEnd(@Nullable TenantHold hold) {
+		return hold == TenantHold.PAUSE || hold == TenantHold.ZERO_RATE;
+	}
+
 	/** Whether any tenant may be held, so that queued records may have become surplus. */
 	public boolean hasPaces() {
 		return !this.paces.areAllFree();
 	}
 
-	private TenantComparison compare(long nowNanos) {
+	/** Whether a record of a paused tenant should move. Its call time does not matter. */
+	boolean isSurplusInOutage(Delivery delivery, boolean isCounted) {
+		return recordsWith(delivery, isCounted) > this.maxUnfinished || isNearlyFull(delivery);
+	}
+
+	private int recordsWith(Delivery delivery, boolean isCounted) {
+		return this.unfinished.getOrDefault(delivery.tenant(), 0) + (isCounted ? 0 : 1);
+	}
+
+	private boolean isNearlyFull(Delivery delivery) {
+		return isBufferCrowded() || delivery.range().window().isSoonFull();
+	}
+
+	/**
+	 * Paused tenants are left out, or their quick failures would make all others slow.
+	 */
+	private TenantComparison compare(Circuit circuit, long nowNanos) {
 		TenantComparison current = this.comparison;
 		if (current == null || nowNanos - current.takenNanos() >= SurplusPolicy.COMPARE_NANOS) {
+			List<TenantLoad> loads = this.dispatcher.tenants()
+				.stream()
+				.filter((load) -> circuit.letsStart(load.name()))
+				.toList();
 			this.policy.forgetOldMoves(nowNanos);
-			current = new TenantComparison(this.dispatcher.tenants(), this.policy::isMoving, nowNanos);
+			current = new TenantComparison(loads, this.policy::isMoving, nowNanos);
 			this.comparison = current;
 		}
 		return current;

@@ -36,6 +36,7 @@ import io.queuestarter.internal.engine.consumer.rebalance.PausedPartitions;
 import io.queuestarter.internal.engine.consumer.rebalance.RebalanceHandler;
 import io.queuestarter.internal.engine.consumer.rebalance.SideCatchUp;
 import io.queuestarter.internal.engine.consumer.rebalance.SidePartitions;
+import io.queuestarter.internal.engine.consumer.scout.Scouts;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionViews;
 import io.queuestarter.internal.engine.consumer.topicid.RecreatedTopicDetector;
 import io.queuestarter.internal.engine.crash.CrashSearch;
@@ -87,7 +88,8 @@ public final class ConsumerWiring {
 				new PriorityTracker(consumer, intake, time), pauses);
 		Refetcher refetcher = unblocker.refetcher();
 		Gaps gaps = new Gaps(queue.id(), intake, pauses::byContainer, time.nanoTime());
-		Rereader rereader = new Rereader(List.of(refetcher, new Sweeps(intake), gaps), readers,
+		Scouts scouts = new Scouts(intake, unblocker.lanes(), time.nanoTime());
+		Rereader rereader = new Rereader(List.of(refetcher, new Sweeps(intake), gaps, scouts), readers,
 				intake::bytesToReadAgain,
 				(subject, error) -> queue.readFailed("reread", subject + " cannot be read, so they wait", error), time);
 		FreshFirst freshFirst = new FreshFirst(queue, intake, rereader, gaps, positions, time);
@@ -146,6 +148,7 @@ public final class ConsumerWiring {
 
 				// 6. Make room, and read again what waits in the log. Admission has shown what fits.
 				new PendingRecordEvictor(consumer, flowControl, time.nanoTime())::evictIfNeeded,
+				(now) -> scouts.check(rereader, now),
 				(now) -> unblocker.unblockIfDue(ranges, now),
 				(now) -> refetcher.collectWanted(ranges, now),
 				rereader,

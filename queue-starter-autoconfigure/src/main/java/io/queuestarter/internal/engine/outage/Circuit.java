@@ -75,12 +75,28 @@ public final class Circuit {
 		return this.ofAll.isPaused();
 	}
 
+	/** Whether a tenant's next record would start without waiting for a trial. */
+	public boolean letsStart(String tenant) {
+		return !this.ofTenants.isPaused(tenant) && (!isPaused() || this.ofAll.hasFirstTrialFor(tenant));
+	}
+
+	/** Whether a tenant is paused, and other tenants have succeeded during its pause. */
+	public boolean isPausedBesideSuccesses(String tenant) {
+		OutagePause own = this.ofTenants.find(tenant);
+		return own != null && !isPaused() && own.isPausedBesideSuccesses(this.ofAll);
+	}
+
+	/** Whether the circuit or a tenant is paused, and nothing has succeeded since. */
+	public boolean mayBeDownForAll() {
+		return isPaused() || this.ofTenants.isAnyPausedWithoutSuccess();
+	}
+
 	/** Reports a successful attempt. */
 	public void succeeded(@Nullable String tenant, long startedNanos, long nowNanos) {
-		this.ofAll.succeeded(startedNanos, nowNanos);
+		this.ofAll.succeeded(this.pausesTenants.getAsBoolean() ? tenant : null, startedNanos, nowNanos);
 		OutagePause own = this.ofTenants.find(tenant);
 		if (own != null) {
-			own.succeeded(startedNanos, nowNanos);
+			own.succeeded(null, startedNanos, nowNanos);
 		}
 	}
 
@@ -88,7 +104,7 @@ public final class Circuit {
 	public void failed(FailedCall call, Traffic traffic) {
 		// The trials of a paused tenant say nothing about the others.
 		if (pauseOf(call.tenant()) == this.ofAll) {
-			this.ofAll.failed(call, traffic, () -> tenantsThatMayBeHealthy(traffic));
+			this.ofAll.failed(call, traffic, () -> tenantsThatMayBeHealthy(traffic), this.ofTenants::failsAlone);
 		}
 		String tenant = call.tenant();
 		// It counts during a pause of all, too, which another tenant may soon end.
@@ -97,7 +113,7 @@ public final class Circuit {
 			OutagePause own = call.isFirst() ? this.ofTenants.findOrCreate(tenant, call.endedNanos())
 					: this.ofTenants.find(tenant);
 			if (own != null) {
-				own.failed(call, traffic, List::of);
+				own.failed(call, traffic, List::of, (other) -> false);
 			}
 		}
 	}

@@ -41,10 +41,10 @@ public final class Circuits {
 	private static final Logger LOGGER = LoggerFactory.getLogger(Circuits.class);
 
 	/**
-	 * Limits the memory for the breakers of keys, and for those of tenants. Further keys
-	 * replace idle ones, or share one circuit breaker.
+	 * Limits the memory for the breakers of keys. Further keys replace idle ones, or
+	 * share one circuit breaker.
 	 */
-	static final int MAX_BREAKERS = 100;
+	private static final int MAX_BREAKERS = 100;
 
 	/** A key or tenant without an attempt for this time may lose its breaker. */
 	static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(10);
@@ -117,9 +117,10 @@ public final class Circuits {
 	}
 
 	/**
-	 * A {@code QueueCircuitKey} bean serves all queues, and may give no keys to this one.
+	 * Whether all records use the common breaker. A {@code QueueCircuitKey} bean serves
+	 * all queues, and may give no keys to this one.
 	 */
-	private boolean hasNoKeys() {
+	public boolean hasNoKeys() {
 		return this.settings.keyHeader() == null && this.keyed.isEmpty();
 	}
 
@@ -151,9 +152,9 @@ public final class Circuits {
 
 	/**
 	 * Sets the listener for outage pauses that outlast their first trial attempt. It runs
-	 * when such a pause leaves all records paused, and when any such pause ends. The lane
-	 * then begins a slow start, so that its backlog does not overload the recovering
-	 * service.
+	 * when such a pause leaves all records paused, and when a service recovers from one.
+	 * The lane then begins a slow start, so that its backlog does not overload the
+	 * recovering service.
 	 * @param action runs on the thread that notices the change
 	 */
 	public void onChange(Runnable action) {
@@ -161,7 +162,7 @@ public final class Circuits {
 	}
 
 	private void changed(boolean isPause) {
-		if (!isPause || isPaused()) {
+		if (!isPause || (isPaused() && !(hasNoKeys() && this.common.pauseOfAll().maySpareTenants()))) {
 			this.listener.run();
 		}
 	}
@@ -234,7 +235,7 @@ public final class Circuits {
 	/**
 	 * Whether records that are not read yet are paused, too.
 	 * @return {@code false} if there are circuit keys, because an unread record may have
-	 * a new key; likewise if only a few tenants have failed; and for a dead-letter
+	 * a new key; likewise if at most 100 tenants have failed; and for a dead-letter
 	 * listener, whose first attempts run during a pause
 	 */
 	public boolean isPausedForAll() {

@@ -1,11 +1,14 @@
 package io.queuestarter.internal.engine.outage;
 
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
@@ -77,9 +80,12 @@ final class FailureRow {
 	@GuardedBy("this")
 	private long firstEndNanos;
 
-	/** The tenants that have failed or had a trial; at most {@link Scope#MANY_PARTS}. */
+	/**
+	 * The tenants that have failed, with {@code true}, and those whose first trial has
+	 * begun. One more than {@link TenantPauses#MAX_TENANTS} shows that they are too many.
+	 */
 	@GuardedBy("this")
-	private final Set<String> tenants = new HashSet<>();
+	private final Map<String, Boolean> tenants = new HashMap<>();
 
 	FailureRow(CircuitBreakerConfig config, AtomicInteger faultsOfLane, long sinceNanos) {
 		this.successStartNanos = sinceNanos;
@@ -125,7 +131,7 @@ final class FailureRow {
 			this.firstEndNanos = call.endedNanos();
 		}
 		this.lastStartNanos += Math.max(0, call.startedNanos() - this.lastStartNanos);
-		addTenant(call.tenant());
+		tenantFailed(call.tenant());
 		if (call.isOutage()) {
 			this.outages++;
 		}
@@ -134,9 +140,26 @@ final class FailureRow {
 		}
 	}
 
-	/** Returns whether the tenant was added. An empty row takes none. */
-	synchronized boolean addTenant(@Nullable String tenant) {
-		return tenant != null && !this.isEmpty && this.tenants.size() < Scope.MANY_PARTS && this.tenants.add(tenant);
+	/** An empty row takes no tenant. */
+	synchronized void tenantFailed(@Nullable String tenant) {
+		if (tenant != null && !this.isEmpty
+				&& (this.tenants.size() <= TenantPauses.MAX_TENANTS || this.tenants.containsKey(tenant))) {
+			this.tenants.put(tenant, true);
+		}
+	}
+
+	/** Whether a tenant may be healthy, because it has neither failed nor had a trial. */
+	synchronized boolean hasFirstTrialFor(String tenant) {
+		return maySpareTenants() && !this.tenants.containsKey(tenant);
+	}
+
+	synchronized boolean tryFirstTrialOf(String tenant) {
+		return hasFirstTrialFor(tenant) && this.tenants.put(tenant, false) == null;
+	}
+
+	/** Whether a tenant has had its first trial, and has not failed. */
+	synchronized boolean isOnFirstTrial(String tenant) {
+		return !this.tenants.getOrDefault(tenant, true);
 	}
 
 	/** Whether the row would start a pause if nothing else ran. */
@@ -182,22 +205,38 @@ final class FailureRow {
 		return isLongEnough() && startedNanos - this.firstStartNanos > 0;
 	}
 
-	/**
-	 * Whether the records have tenants, but too few to assume that all share one service.
-	 */
-	synchronized boolean isOfFewTenants() {
-		return !this.tenants.isEmpty() && this.tenants.size() < Scope.MANY_PARTS;
+	/** Whether the records have tenants, but so few that all could pause alone. */
+	synchronized boolean maySpareTenants() {
+		return !this.tenants.isEmpty() && this.tenants.size() <= TenantPauses.MAX_TENANTS;
 	}
 
 	/**
-	 * Whether only a few tenants have failed, and one of the others is not among them.
+	 * Whether too few tenants have failed to assume that all share one service, and one
+	 * of the others is not among them.
+	 * @param failsAlone whether a tenant is known to have a trouble of its own, and so
+	 * does not count
 	 */
-	boolean spares(Supplier<List<String>> otherTenants) {
-		return isOfFewTenants() && !hasAll(otherTenants.get());
+	boolean spares(Supplier<List<String>> otherTenants, Predicate<String> failsAlone) {
+		Set<String> failed = tenants();
+		return maySpareTenants() && failed.stream().filter(failsAlone.negate()).count() < Scope.MANY_PARTS
+				&& !failed.containsAll(otherTenants.get());
 	}
 
-	private synchronized boolean hasAll(List<String> names) {
-		return this.tenants.containsAll(names);
+	private synchronized Set<String> tenants() {
+		return new HashSet<>(this.tenants.keySet());
+	}
+
+	/**
+	 * Whether its first failure had ended before a successful call of a wider row began.
+	 */
+	synchronized boolean precedesSuccessOf(FailureRow wider) {
+		return this.failures > 0 && !wider.isAfterSuccesses(this.firstEndNanos);
+	}
+
+	void noteSuccess(long startedNanos) {
+		if (startedNanos - this.successStartNanos > 0) {
+			this.successStartNanos = startedNanos;
+		}
 	}
 
 	/**
@@ -206,9 +245,7 @@ final class FailureRow {
 	 */
 	void succeeded(long startedNanos, Runnable report) {
 		long reports = this.finishedReports.get();
-		if (startedNanos - this.successStartNanos > 0) {
-			this.successStartNanos = startedNanos;
-		}
+		noteSuccess(startedNanos);
 		// The report may have to wait, and other threads must not start a pause
 		// meanwhile.
 		clearIfUsed();

@@ -6,6 +6,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongUnaryOperator;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
@@ -82,6 +83,12 @@ public final class OutagePause {
 	 * Time of the last attempt permitted during a pause, or of the start of the pause.
 	 */
 	private final AtomicLong lastTrial = new AtomicLong();
+
+	/**
+	 * Volatile; whether the last pause was ended by a tenant that had not failed in it.
+	 * No service has then recovered, so none needs a slow start.
+	 */
+	private volatile boolean hasSparedTenant;
 
 	/** Volatile; time of the last outcome. */
 	private volatile long lastUsed;
@@ -165,7 +172,7 @@ public final class OutagePause {
 
 	/** Whether so few tenants have failed that a further tenant may well succeed. */
 	boolean maySpareTenants() {
-		return this.row.isOfFewTenants() && !isForced();
+		return this.row.maySpareTenants() && !isForced();
 	}
 
 	/**
@@ -173,7 +180,27 @@ public final class OutagePause {
 	 * other tenant gets one.
 	 */
 	public boolean tryFirstTrialOf(@Nullable String otherTenant) {
-		return otherTenant != null && maySpareTenants() && this.row.addTenant(otherTenant);
+		return otherTenant != null && !isForced() && this.row.tryFirstTrialOf(otherTenant);
+	}
+
+	/** Whether {@link #tryFirstTrialOf} would succeed. */
+	boolean hasFirstTrialFor(String otherTenant) {
+		return !isForced() && this.row.hasFirstTrialFor(otherTenant);
+	}
+
+	/**
+	 * Whether a tenant has only failed since before another tenant's call began and
+	 * succeeded.
+	 * @param ofAll the pause of its circuit
+	 */
+	boolean failsAlone(OutagePause ofAll) {
+		return this.row.precedesSuccessOf(ofAll.row);
+	}
+
+	/** Whether it is paused, and another tenant's call has begun and succeeded since. */
+	boolean isPausedBesideSuccesses(OutagePause ofAll) {
+		ObservedState current = this.observed;
+		return current.state.paused() && !ofAll.hasNoSuccessSince(current.sinceNanos);
 	}
 
 	/** Whether a trial may start now. */
@@ -212,8 +239,11 @@ public final class OutagePause {
 		return true;
 	}
 
-	/** Reports a successful attempt. */
-	void succeeded(long startedNanos, long nowNanos) {
+	/**
+	 * Reports a successful attempt.
+	 * @param ofTenant its tenant, if that may have a service of its own
+	 */
+	void succeeded(@Nullable String ofTenant, long startedNanos, long nowNanos) {
 		this.lastUsed = nowNanos;
 		this.withoutSuccess.reset();
 		if (!followBreaker()) {
@@ -226,6 +256,10 @@ public final class OutagePause {
 		ObservedState current = this.observed;
 		boolean isRecent = startedNanos - current.sinceNanos >= 0 || this.row.hasOutvoted(startedNanos);
 		if (current.state.paused() && isRecent && !isForced()) {
+			if (ofTenant != null && this.row.isOnFirstTrial(ofTenant)) {
+				this.hasSparedTenant = true;
+			}
+			this.row.noteSuccess(startedNanos);
 			end();
 		}
 	}
@@ -246,18 +280,19 @@ public final class OutagePause {
 	 * Reports a failed attempt, which may start a pause.
 	 * @param otherTenants the tenants that may still be healthy. They prevent a pause
 	 * unless they have failed, too, or many tenants have.
+	 * @param failsAlone whether a tenant does not count among those many
 	 */
-	void failed(FailedCall call, Traffic traffic, Supplier<List<String>> otherTenants) {
+	void failed(FailedCall call, Traffic traffic, Supplier<List<String>> otherTenants, Predicate<String> failsAlone) {
 		this.lastUsed = call.endedNanos();
 		if (followBreaker()) {
-			this.row.addTenant(call.tenant());
+			this.row.tenantFailed(call.tenant());
 			return;
 		}
 		if (call.isFirst()) {
 			this.lastError = call.error();
 			this.row.failed(call, () -> reportOutage(call));
 		}
-		if (this.row.isLongEnough() && !(call.isOutage() && this.row.spares(otherTenants))) {
+		if (this.row.isLongEnough() && !(call.isOutage() && this.row.spares(otherTenants, failsAlone))) {
 			pauseUnlessCallsRun(call, canPause() ? traffic.runningSince(this.row.middleNanos(), this.tenant) : 0);
 		}
 		followBreaker();
@@ -403,6 +438,7 @@ public final class OutagePause {
 			this.observed = before.next(next, now, this.widerClock.applyAsLong(now));
 			// During the pause, the row shows which tenants have failed.
 			if (paused) {
+				this.hasSparedTenant = false;
 				this.row.paused();
 			}
 			else {
@@ -412,7 +448,7 @@ public final class OutagePause {
 		finally {
 			this.stateLock.unlock();
 		}
-		if (!paused && now - before.sinceNanos >= LASTING_NANOS) {
+		if (!paused && now - before.sinceNanos >= LASTING_NANOS && !this.hasSparedTenant) {
 			this.context.onChange().accept(false);
 		}
 		if (paused) {

@@ -14,6 +14,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class TenantPauses {
 
+	/**
+	 * So many tenants can pause alone. If more have failed without a success in between,
+	 * no further tenant is expected to succeed.
+	 */
+	static final int MAX_TENANTS = 100;
+
 	private final OutagePause ofAll;
 
 	/** Changed under this object's lock, but can be read without it. */
@@ -32,19 +38,32 @@ final class TenantPauses {
 		return pause != null && pause.isPaused();
 	}
 
+	/** Whether a tenant keeps failing, although another has succeeded meanwhile. */
+	boolean failsAlone(String tenant) {
+		OutagePause pause = find(tenant);
+		return pause != null && pause.failsAlone(this.ofAll);
+	}
+
+	/** Whether a tenant is paused, and no call has begun and succeeded since. */
+	boolean isAnyPausedWithoutSuccess() {
+		return this.pauses.values()
+			.stream()
+			.anyMatch((pause) -> pause.isPaused() && !pause.isPausedBesideSuccesses(this.ofAll));
+	}
+
 	/**
 	 * The pause of a tenant that has failed, or null if there is no room. It may replace
 	 * the least recently used.
 	 */
 	synchronized @Nullable OutagePause findOrCreate(String tenant, long nowNanos) {
-		if (this.pauses.size() >= Circuits.MAX_BREAKERS && !this.pauses.containsKey(tenant)) {
+		if (this.pauses.size() >= MAX_TENANTS && !this.pauses.containsKey(tenant)) {
 			this.pauses.entrySet()
 				.stream()
 				.filter((entry) -> isReplaceable(entry.getValue(), nowNanos))
 				.max(Comparator.comparingLong((entry) -> entry.getValue().idleNanos(nowNanos)))
 				.ifPresent((entry) -> this.pauses.remove(entry.getKey()));
 		}
-		return (this.pauses.size() < Circuits.MAX_BREAKERS) ? this.pauses.computeIfAbsent(tenant, this.ofAll::forTenant)
+		return (this.pauses.size() < MAX_TENANTS) ? this.pauses.computeIfAbsent(tenant, this.ofAll::forTenant)
 				: find(tenant);
 	}
 

@@ -98,7 +98,8 @@ final class Blockers {
 	 * <li>A parked record with a due time blocks if that is a second or more away, unless
 	 * it waits for another zone to process it.</li>
 	 * <li>A parked record without a due time, as in a pause, blocks if it has failed or
-	 * any lane can run.</li>
+	 * any lane can run. That of a paused tenant must also be {@linkplain Lane#isInTheWay
+	 * in the way}.</li>
 	 * <li>A record that waits for a slot blocks if it has failed, or if its lane makes no
 	 * progress and is one of several that are not all paused.</li>
 	 * </ul>
@@ -131,6 +132,10 @@ final class Blockers {
 		// After a pause, it takes a moment to queue thousands of records again.
 		if (delivery.waitedFor(WaitReason.OUTAGE) && !this.lanes.get(delivery.context().index()).hasOutagePause()) {
 			return false;
+		}
+		if (delivery.waitedFor(WaitReason.OUTAGE) && delivery.range().role().allowsSkipping()
+				&& lane(delivery).movesPausedTenants() && !delivery.hasFailed()) {
+			return anyLaneRuns && lane(delivery).isInTheWay(delivery);
 		}
 		return (delivery.waitsUntil() == Delivery.NOT_KNOWN) ? delivery.hasFailed() || anyLaneRuns
 				: !delivery.waitedFor(WaitReason.ZONE) && delivery.waitsUntil() - nowNanos >= SOON_NANOS;

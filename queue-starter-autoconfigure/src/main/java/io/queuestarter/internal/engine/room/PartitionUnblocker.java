@@ -64,6 +64,11 @@ public final class PartitionUnblocker {
 		return this.strategies;
 	}
 
+	/** The lanes that this instance serves, by index. */
+	public List<Lane> lanes() {
+		return this.lanes;
+	}
+
 	/** The refetcher, which the consumer must poll and close. */
 	public Refetcher refetcher() {
 		return this.refetcher;

@@ -1,5 +1,6 @@
 package io.queuestarter.internal.engine.room;
 
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -11,17 +12,19 @@ import io.queuestarter.internal.engine.admission.AdmissionDecision;
 import io.queuestarter.internal.engine.admission.Lane;
 import io.queuestarter.internal.engine.admission.SurplusRule;
 import io.queuestarter.internal.engine.copies.CopyWriter;
+import io.queuestarter.internal.engine.copies.Destination;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 
 /**
- * Moves <em>surplus</em> records that already wait for a slot to the side topic. These
- * are the records of a large tenant or slow lane that keep the records of others from
- * being read. The {@link SurplusRule} checks each record when it is polled, but records
- * can fill a partition before it is known whose calls are slow. So this class applies the
- * rule again. <em>Consumer thread only.</em>
+ * Moves <em>surplus</em> records that already wait for a slot, or for the end of their
+ * tenant's outage pause, to the side topic. These are the records of a large or paused
+ * tenant or slow lane that keep the records of others from being read. The
+ * {@link SurplusRule} checks each record when it is polled, but records can fill a
+ * partition before it is known whose calls are slow. So this class applies the rule
+ * again. <em>Consumer thread only.</em>
  */
 public record QueuedSurplus(List<Lane> lanes, SurplusRule rule, CopyWriter copyWriter) {
 
@@ -44,14 +47,21 @@ public record QueuedSurplus(List<Lane> lanes, SurplusRule rule, CopyWriter copyW
 		boolean isCrowded = lane.tenantSurplus() != null && lane.tenantSurplus().isBufferCrowded();
 		boolean hasPaces = lane.tenantSurplus() != null && lane.tenantSurplus().hasPaces();
 		Map<Delivery, AdmissionDecision> surplus = new LinkedHashMap<>();
+		List<Delivery> parked = new ArrayList<>();
 		for (PartitionRange range : ranges) {
 			boolean isFull = isCrowded || range.window().isSoonFull();
 			if (this.rule.appliesTo(range) && !range.queues().isPaused() && (isFull || hasPaces)) {
 				range.ledger().forEachOutstanding((delivery) -> {
-					AdmissionDecision decision = (delivery.context().index() == laneIndex && mayMove(delivery)
-							&& (isFull || delivery.isHeldForTenant()))
+					boolean isParked = delivery.state() == DeliveryState.WAITING
+							&& delivery.waitedFor(WaitReason.OUTAGE) && lane.movesPausedTenants();
+					boolean isNew = delivery.state() == DeliveryState.QUEUED && delivery.attempt() == null;
+					AdmissionDecision decision = (delivery.context().index() == laneIndex && (isParked || isNew)
+							&& (isFull || delivery.isHeldForTenant()) && !isSuspect(delivery))
 									? this.rule.decide(delivery, lane, true, nowNanos) : null;
-					if (decision != null) {
+					if (decision != null && isParked) {
+						parked.add(delivery);
+					}
+					else if (decision != null) {
 						surplus.put(delivery, decision);
 					}
 				});
@@ -62,15 +72,22 @@ public record QueuedSurplus(List<Lane> lanes, SurplusRule rule, CopyWriter copyW
 		int kept = Math.min(lane.dispatcher().limit(), surplus.size()) / 4;
 		surplus.keySet().stream().limit(kept).toList().forEach(surplus::remove);
 		move(surplus, lane);
+		for (Delivery delivery : parked) {
+			Destination side = lane.routes().side(delivery);
+			if (side != null) {
+				lane.settler().interventions().moveAside(delivery, side);
+			}
+		}
+		// A record may have been queued again just before its move.
+		parked.stream().map(Delivery::range).distinct().forEach((range) -> range.queues().dropEnded());
 	}
 
 	/**
-	 * Whether a record waits for its first attempt. A record that is suspected of a crash
-	 * must stay, because its copy would not be a suspect.
+	 * A record that is suspected of a crash must stay, because its copy would not be a
+	 * suspect.
 	 */
-	private static boolean mayMove(Delivery delivery) {
-		return delivery.state() == DeliveryState.QUEUED && delivery.attempt() == null
-				&& !(delivery.waitedFor(WaitReason.SUSPECT) && delivery.range().suspects().exist());
+	private static boolean isSuspect(Delivery delivery) {
+		return delivery.waitedFor(WaitReason.SUSPECT) && delivery.range().suspects().exist();
 	}
 
 	/**

@@ -25,11 +25,6 @@ import io.queuestarter.internal.engine.outage.OutagePause;
  */
 public final class OutageRecords implements RecordHolder {
 
-	/**
-	 * The side topic may not be read beyond so many paused records, if memory is small.
-	 */
-	private static final int LARGE_BACKLOG = 10_000;
-
 	private final IntSupplier slots;
 
 	private final Dispatch dispatch;
@@ -202,15 +197,6 @@ public final class OutageRecords implements RecordHolder {
 			.flatMap((pause) -> pause.getValue().all().stream())
 			.filter((delivery) -> delivery.waitsFor() == WaitReason.OUTAGE)
 			.toList();
-	}
-
-	/**
-	 * Whether the current pauses have held so many records that these may block the side
-	 * topic.
-	 */
-	public boolean hasLargeBacklog() {
-		return !this.held.isEmpty()
-				&& this.held.values().stream().mapToLong(TrialOrder::untriedSoFar).sum() >= LARGE_BACKLOG;
 	}
 
 	int waiting() {

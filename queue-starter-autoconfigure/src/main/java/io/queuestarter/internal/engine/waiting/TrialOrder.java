@@ -50,9 +50,6 @@ final class TrialOrder {
 	@GuardedBy("this")
 	private int trials;
 
-	@GuardedBy("this")
-	private long untriedSoFar;
-
 	synchronized void add(Delivery delivery) {
 		if (delivery.hasEverFailed()) {
 			this.records.addFirst(delivery);
@@ -60,7 +57,6 @@ final class TrialOrder {
 		}
 		else {
 			this.records.addLast(delivery);
-			this.untriedSoFar++;
 		}
 	}
 
@@ -140,13 +136,6 @@ final class TrialOrder {
 
 	synchronized List<Delivery> all() {
 		return List.copyOf(this.records);
-	}
-
-	/**
-	 * The records that were added without a failure, also those that have moved since.
-	 */
-	synchronized long untriedSoFar() {
-		return this.untriedSoFar;
 	}
 
 	synchronized int size() {

@@ -318,6 +318,11 @@ public final class Intake {
 		this.lanes.submit(reader.range(), reader.admitAgain(delivery, this.lanes));
 	}
 
+	/** The lane and zone of a record that was read again. */
+	public RecordContext contextOf(ConsumerRecord<?, ?> record, TopicRole role) {
+		return this.lanes.contextOf(record, role);
+	}
+
 	/** The memory for the records that this consumer reads again. */
 	public long bytesToReadAgain() {
 		return this.flowControl.bytes().limit() / 4 / this.limits.share().consumers();

@@ -55,6 +55,9 @@ public final class PartitionRange {
 	/** Consumer thread only; highest leader epoch of all records polled so far. */
 	private int leaderEpoch;
 
+	/** Consumer thread only; see {@link #isInTheWay()}. */
+	private boolean isInTheWay;
+
 	private final ScheduledMoves scheduledMoves = new ScheduledMoves();
 
 	private final RangeMemory memory;
@@ -121,6 +124,18 @@ public final class PartitionRange {
 		this.headListener = headListener;
 		this.outstanding = new AtomicIntegerArray(queues.lanes() + 1);
 		ranges.add(this);
+	}
+
+	/**
+	 * Whether its paused records are known to keep a record from being read that could
+	 * start. Consumer thread only.
+	 */
+	public boolean isInTheWay() {
+		return this.isInTheWay;
+	}
+
+	public void setInTheWay(boolean isInTheWay) {
+		this.isInTheWay = isInTheWay;
 	}
 
 	/**
