@@ -378,10 +378,11 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 		if (command.action() == Action.SKIP && hasStuckCall(queue, command, partition)) {
 			return;
 		}
+		boolean isOrdered = queue.settings().properties().isOrdered();
 		OpenRecords records = queue.recordsOf(partition);
 		if (records != null && !records.isRevoked()) {
 			long offset = command.offset();
-			if (records.mayAwaitItsTurn(offset)) {
+			if (isOrdered && records.mayAwaitItsTurn(offset)) {
 				throw awaitsItsTurn(command);
 			}
 			if (records.find(offset) == null && (records.isFinished(offset) || !records.hasRead(offset))) {
@@ -408,7 +409,7 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 				&& !owner.status().isPolled(command.offset())) {
 			throw noSuchRecord(command, "It was not read yet.");
 		}
-		if (owner != null && owner.report().isFresh()
+		if (isOrdered && owner != null && owner.report().isFresh()
 				&& owner.status()
 					.records()
 					.stream()

@@ -1,9 +1,12 @@
 package io.queuestarter.internal.control.commands;
 
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 
 import org.apache.kafka.common.TopicPartition;
@@ -46,6 +49,9 @@ public final class OneTimeCommands {
 	/** Results of the commands in force, by id. Written by one thread at a time. */
 	private final Map<String, Integer> results = new ConcurrentHashMap<>();
 
+	/** The commands that wait for a record from the log, by id. One thread at a time. */
+	private final Map<String, Reading> readings = new HashMap<>();
+
 	/** Volatile; set before the queue starts. */
 	private volatile Function<Command, @Nullable Integer> jobHandler = (command) -> null;
 
@@ -74,6 +80,11 @@ public final class OneTimeCommands {
 	/** Carries out those stored commands that have no result yet. */
 	void carryOutNew(List<Command> commands) {
 		this.results.keySet().retainAll(commands.stream().map(Command::id).toList());
+		for (String id : List.copyOf(this.readings.keySet())) {
+			if (commands.stream().noneMatch((command) -> command.id().equals(id))) {
+				Objects.requireNonNull(this.readings.remove(id)).isFound().cancel(false);
+			}
+		}
 		for (Command command : commands) {
 			Integer before = this.results.get(command.id());
 			boolean isOpen = before == null || (command.action() == Command.Action.SKIP && before == WAIT_ENDED);
@@ -132,8 +143,16 @@ public final class OneTimeCommands {
 	}
 
 	private @Nullable Integer onRecord(Command command, @Nullable OpenRecords records) {
-		if (records == null || records.mayAwaitItsTurn(command.offset())) {
+		Reading reading = this.readings.get(command.id());
+		if (reading != null && reading.isCarriedOut().get()) {
+			return 1;
+		}
+		if (records == null || (reading != null && !reading.isFound().isDone() && !reading.of().isRevoked()
+				&& records.mayAwaitItsTurn(command.offset()))) {
 			return null;
+		}
+		if (records.mayAwaitItsTurn(command.offset())) {
+			return inLog(command, records, reading);
 		}
 		Delivery delivery = records.find(command.offset());
 		if (delivery == null) {
@@ -144,6 +163,30 @@ public final class OneTimeCommands {
 			return STILL_WAITS;
 		}
 		return actOn(command, delivery) ? 1 : null;
+	}
+
+	/**
+	 * Has a record read that may wait in the backlog of a tenant or lane. A record of a
+	 * key must wait for its turn.
+	 * @param last the last reading, which has had no effect, or {@code null}
+	 */
+	private @Nullable Integer inLog(Command command, OpenRecords records, @Nullable Reading last) {
+		if (this.queue.settings().properties().isOrdered() || !records.hasRead(command.offset())) {
+			return null;
+		}
+		if (last != null && !last.of().isRevoked() && !last.isFound().getNow(true)) {
+			return 0;
+		}
+		if (command.action() == Command.Action.RETRY) {
+			return STILL_WAITS;
+		}
+		AtomicBoolean isCarriedOut = new AtomicBoolean();
+		CompletableFuture<Boolean> isFound = records.actOutOfTurn(command.offset(),
+				(delivery) -> isCarriedOut.set(actOn(command, delivery)));
+		if (isFound != null) {
+			this.readings.put(command.id(), new Reading(records, isFound, isCarriedOut));
+		}
+		return null;
 	}
 
 	/**
@@ -184,6 +227,10 @@ public final class OneTimeCommands {
 			this.queue.journal().skipped(delivery, command.operatorAction());
 		}
 		return isSkipped;
+	}
+
+	/** A request to read a record from the log, and to carry out a command on it. */
+	private record Reading(OpenRecords of, CompletableFuture<Boolean> isFound, AtomicBoolean isCarriedOut) {
 	}
 
 }

@@ -31,6 +31,7 @@ import io.queuestarter.internal.control.browse.scan.Scan;
 import io.queuestarter.internal.control.browse.scan.StoppedBy;
 import io.queuestarter.internal.engine.admission.KeyOutcome;
 import io.queuestarter.internal.engine.admission.TenantEndDirective;
+import io.queuestarter.internal.engine.deferred.PartyRule;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
@@ -170,7 +171,7 @@ public record TenantPlan(KeyOutcome outcome, String tenant, long planMillis, lon
 				OffsetAndMetadata commit = commits.getOrDefault(partition, new OffsetAndMetadata(0));
 				AckedSet acked = AckedSetCodec.decode(commit.offset(), commit.metadata()).orElse(AckedSet.EMPTY);
 				unfinished.put(partition, (record) -> !acked.settled().contains(record.offset())
-						|| FailingKeysCommand.isDeferred(record, acked));
+						|| FailingKeysCommand.isDeferred(record, acked) || PartyRule.isCovered(acked, record));
 				return log.from(commit.offset());
 			});
 			Scan scan = scanner.read(spans, timeout, (letter) -> {

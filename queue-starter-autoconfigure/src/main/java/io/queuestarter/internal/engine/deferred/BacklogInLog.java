@@ -34,6 +34,9 @@ public abstract class BacklogInLog implements BacklogStrategy.Backlog {
 	/** Volatile; that number at the last advance, for other threads. */
 	private volatile long shownInLog;
 
+	/** Volatile; the offset after its records at the last advance. */
+	private volatile long shownEnd;
+
 	/** Volatile; number of records that have finished since it left the window. */
 	private volatile long finished;
 
@@ -94,6 +97,11 @@ public abstract class BacklogInLog implements BacklogStrategy.Backlog {
 	}
 
 	@Override
+	public long shownEnd() {
+		return this.shownEnd;
+	}
+
+	@Override
 	public long finished() {
 		return this.finished;
 	}
@@ -135,6 +143,11 @@ public abstract class BacklogInLog implements BacklogStrategy.Backlog {
 	/** Notes that its next record has come into memory. */
 	void taken(long offset) {
 		this.cursor = offset + 1;
+		this.inLog = Math.max(0, this.inLog - 1);
+	}
+
+	/** Notes that a record beyond the cursor has come into memory. */
+	void takenOutOfTurn() {
 		this.inLog = Math.max(0, this.inLog - 1);
 	}
 
@@ -202,6 +215,7 @@ public abstract class BacklogInLog implements BacklogStrategy.Backlog {
 		}
 		this.from = Math.min(lowestInMemory, this.cursor);
 		this.shownInLog = this.inLog + readAhead;
+		this.shownEnd = Math.max(this.range.ledger().next(), this.inheritedEnd);
 		this.finished = finished() + ended;
 	}
 

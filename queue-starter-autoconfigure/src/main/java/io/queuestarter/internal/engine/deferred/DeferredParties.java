@@ -8,9 +8,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -75,6 +77,9 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 
 	/** Filled by any thread. */
 	private final Queue<Ended> ended = new ConcurrentLinkedQueue<>();
+
+	/** Filled by any thread. */
+	private final Queue<Request> requests = new ConcurrentLinkedQueue<>();
 
 	/** Records before this offset may belong to the backlog of another rule. */
 	private long ruleFrom;
@@ -386,6 +391,68 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 	@Override
 	public boolean mayHold(long offset) {
 		return all().stream().anyMatch((backlog) -> backlog.mayHold(offset));
+	}
+
+	@Override
+	public boolean mayHold(ConsumerRecord<byte[], byte[]> record) {
+		// A rule is not thread-safe, so this one is new.
+		Map<List<String>, Long> digests = new HashMap<>();
+		return all().stream()
+			.anyMatch((backlog) -> backlog.from() <= record.offset() && backlog.digest() == digests
+				.computeIfAbsent(backlog.rule().headers(), (headers) -> new PartyRule(headers).digestOf(record)));
+	}
+
+	@Override
+	public @Nullable PartyBacklog partyOf(Delivery delivery) {
+		return all().stream()
+			.filter((backlog) -> backlog.open().records().get(delivery.offset()) == delivery)
+			.findAny()
+			.orElse(null);
+	}
+
+	@Override
+	public CompletableFuture<Boolean> actOutOfTurn(long offset, Consumer<Delivery> action) {
+		Request request = new Request(offset, action, new CompletableFuture<>());
+		this.requests.add(request);
+		return request.result();
+	}
+
+	/**
+	 * The oldest open request for a record that the partition's reader has passed, or
+	 * null.
+	 */
+	public @Nullable Request nextRequest() {
+		this.requests.removeIf((request) -> request.result().isDone());
+		return this.requests.stream()
+			.filter((request) -> request.offset() < this.range.ledger().next())
+			.findFirst()
+			.orElse(null);
+	}
+
+	/**
+	 * Carries out a request. A backlog can have single records beyond its cursor in
+	 * memory, and lists them one by one when they have finished.
+	 * @param record the record at its offset, or {@code null} if the log has none
+	 */
+	public void answer(Request request, @Nullable ConsumerRecord<byte[], byte[]> record, Dispatch dispatch,
+			long nowNanos) {
+		all().forEach((backlog) -> backlog.returnIfReadAhead(request.offset()));
+		PartyBacklog backlog = (record != null) ? covering(record) : null;
+		if (record != null && backlog != null) {
+			dispatch.admit(record, (context) -> {
+				Delivery delivery = deliveryOf(record, context, nowNanos);
+				delivery.onEnd(() -> this.ended.add(new Ended(delivery, backlog.digest(), backlog)));
+				backlog.open().add(delivery);
+				backlog.takenOutOfTurn();
+				request.action().accept(delivery);
+				return delivery;
+			});
+		}
+		request.result().complete(backlog != null);
+	}
+
+	/** The arguments and the result of {@link #actOutOfTurn}. */
+	public record Request(long offset, Consumer<Delivery> action, CompletableFuture<Boolean> result) {
 	}
 
 	/**

@@ -171,6 +171,13 @@ public final class PartyBacklog extends BacklogInLog {
 		}
 	}
 
+	/** Forgets the records that were read ahead from an offset on. */
+	void returnIfReadAhead(long offset) {
+		while (!this.readAhead.isEmpty() && this.readAhead.getLast().offset() >= offset) {
+			returned(uncount(this.readAhead.removeLast()).offset());
+		}
+	}
+
 	/**
 	 * Returns the dispatched records to the log that have not begun, except the first.
 	 */

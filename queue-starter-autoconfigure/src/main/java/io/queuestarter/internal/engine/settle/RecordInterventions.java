@@ -25,6 +25,7 @@ import io.queuestarter.internal.engine.delivery.headers.RetryState;
 import io.queuestarter.internal.engine.dispatch.Obstacle;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
 import io.queuestarter.internal.engine.outage.Circuit;
+import io.queuestarter.internal.engine.waiting.OutageRecords;
 import io.queuestarter.internal.engine.waiting.ParkedRecords;
 import io.queuestarter.internal.engine.waiting.Routes;
 
@@ -231,18 +232,22 @@ public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeA
 	}
 
 	/**
-	 * Dead-letters all records that wait for the end of an outage pause.
+	 * Dead-letters all records that wait for the end of an outage pause. Those of
+	 * deferred tenants and lanes follow when they are read again.
 	 * @param dryRun whether to only count them
 	 * @return the number of records
 	 */
 	public int deadLetterPaused(boolean dryRun) {
-		int count = 0;
-		for (Delivery delivery : this.parkedRecords.inOutage().snapshot()) {
-			Destination destination = this.routes.deadLetter(delivery);
-			if (destination != null
-					&& (dryRun || deadLetter(delivery, destination, "Dead-lettered by an operator during a pause"))) {
-				count++;
-			}
+		Predicate<Delivery> giveUp = (delivery) -> {
+			Destination letters = this.routes.deadLetter(delivery);
+			return letters != null
+					&& (dryRun || deadLetter(delivery, letters, "Dead-lettered by an operator during a pause"));
+		};
+		OutageRecords paused = this.parkedRecords.inOutage();
+		int count = (int) paused.giveUpBacklogs((delivery) -> this.routes.deadLetter(delivery) != null,
+				dryRun ? null : giveUp::test);
+		for (Delivery delivery : paused.snapshot()) {
+			count += giveUp.test(delivery) ? 1 : 0;
 		}
 		return count;
 	}

@@ -2,11 +2,15 @@ package io.queuestarter.internal.engine.waiting;
 
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.IntSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
@@ -16,6 +20,7 @@ import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.RecordHolder;
 import io.queuestarter.internal.engine.delivery.StartRequest;
 import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
 import io.queuestarter.internal.engine.outage.OutagePause;
 
 /**
@@ -37,6 +42,9 @@ public final class OutageRecords implements RecordHolder {
 	 */
 	private final Map<Delivery, OutagePause> trials = new ConcurrentHashMap<>();
 
+	/** For each pause, the backlogs in the log that an operator has given up. */
+	private final Map<OutagePause, Map<BacklogStrategy.Backlog, GivenUp>> givenUp = new ConcurrentHashMap<>();
+
 	OutageRecords(IntSupplier slots, Dispatch dispatch) {
 		this.slots = slots;
 		this.dispatch = dispatch;
@@ -51,8 +59,44 @@ public final class OutageRecords implements RecordHolder {
 		}
 		if (delivery.park(DeliveryState.QUEUED, WaitReason.OUTAGE, Delivery.NOT_KNOWN)) {
 			hold(delivery, pause);
+			endIfGivenUp(delivery, pause);
 		}
 		return false;
+	}
+
+	private void endIfGivenUp(Delivery delivery, OutagePause pause) {
+		Map<BacklogStrategy.Backlog, GivenUp> ofPause = this.givenUp.get(pause);
+		BacklogStrategy.Backlog backlog = (ofPause != null) ? delivery.range().backlogs().partyOf(delivery) : null;
+		GivenUp order = (ofPause != null && backlog != null) ? ofPause.get(backlog) : null;
+		if (order != null && delivery.offset() < order.end()) {
+			order.action().accept(delivery);
+		}
+	}
+
+	/**
+	 * Gives up the records that wait in the log behind the paused ones, for as long as
+	 * their pause lasts.
+	 * @param mayGiveUp whether the backlog of a record may be given up
+	 * @param action ends each of them once it is parked, or {@code null} to only count
+	 * them
+	 * @return roughly their number
+	 */
+	public long giveUpBacklogs(Predicate<Delivery> mayGiveUp, @Nullable Consumer<Delivery> action) {
+		Map<BacklogStrategy.Backlog, OutagePause> found = new LinkedHashMap<>();
+		BiConsumer<Delivery, OutagePause> note = (delivery, pause) -> {
+			BacklogStrategy.Backlog backlog = delivery.isInBacklog() ? delivery.range().backlogs().partyOf(delivery)
+					: null;
+			if (backlog != null && pause.isPaused() && mayGiveUp.test(delivery)) {
+				found.put(backlog, pause);
+			}
+		};
+		this.held.forEach((pause, records) -> records.all().forEach((delivery) -> note.accept(delivery, pause)));
+		this.trials.forEach(note);
+		if (action != null) {
+			found.forEach((backlog, pause) -> this.givenUp.computeIfAbsent(pause, (same) -> new ConcurrentHashMap<>())
+				.put(backlog, new GivenUp(backlog.shownEnd(), action)));
+		}
+		return found.keySet().stream().mapToLong(BacklogStrategy.Backlog::shownInLog).sum();
 	}
 
 	/**
@@ -107,6 +151,7 @@ public final class OutageRecords implements RecordHolder {
 	}
 
 	private synchronized List<Delivery> removeAll(OutagePause pause) {
+		this.givenUp.remove(pause);
 		TrialOrder records = this.held.remove(pause);
 		return (records != null) ? records.removeAll(pause.hasRecurred()) : List.of();
 	}
@@ -201,6 +246,10 @@ public final class OutageRecords implements RecordHolder {
 
 	int waiting() {
 		return this.held.values().stream().mapToInt(TrialOrder::size).sum();
+	}
+
+	/** What ends the records of a backlog, before the offset at which it ended then. */
+	private record GivenUp(long end, Consumer<Delivery> action) {
 	}
 
 	/** Ends the wait of parked records. */

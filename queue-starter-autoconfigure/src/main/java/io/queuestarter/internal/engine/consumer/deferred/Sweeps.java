@@ -81,6 +81,10 @@ public final class Sweeps implements RereadClient {
 	}
 
 	private <B extends BacklogInLog> @Nullable Pass nextSweep(OwnedPartition partition, BacklogTable<B> table) {
+		if (table instanceof DeferredParties parties
+				&& parties.nextRequest() instanceof DeferredParties.Request request) {
+			return new RequestedRecord(this.intake, partition, parties, request);
+		}
 		B chosen = table.nextToRead();
 		return (chosen != null) ? new Sweep<>(partition, table, chosen) : null;
 	}

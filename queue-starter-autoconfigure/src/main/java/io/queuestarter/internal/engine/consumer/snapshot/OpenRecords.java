@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -20,7 +21,6 @@ import io.queuestarter.internal.engine.consumer.intake.RangeReader;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
-import io.queuestarter.internal.engine.delivery.Digests;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
@@ -143,9 +143,12 @@ public final class OpenRecords {
 	 * Whether a record of this partition is unread, or may wait in the log in a backlog.
 	 */
 	public boolean mayWaitInLog(ConsumerRecord<byte[], byte[]> record) {
-		BacklogStrategy.Backlog backlog = (backlogsFrom() <= record.offset()) ? backlogOf(Digests.ofKey(record.key()))
-				: null;
-		return !hasRead(record.offset()) || (backlog != null && backlog.from() <= record.offset());
+		return !hasRead(record.offset()) || this.ranges.backlogs().mayHold(record);
+	}
+
+	/** See {@link BacklogStrategy#actOutOfTurn}. */
+	public @Nullable CompletableFuture<Boolean> actOutOfTurn(long offset, Consumer<Delivery> action) {
+		return this.ranges.backlogs().actOutOfTurn(offset, action);
 	}
 
 	/**

@@ -2,6 +2,7 @@ package io.queuestarter.internal.engine.delivery.range;
 
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -10,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.Digests;
 
 /**
  * What happens to a backlog in one partition: it moves aside to another topic, or it
@@ -151,6 +153,31 @@ public interface BacklogStrategy {
 		return hasTurn(offset);
 	}
 
+	/**
+	 * Whether a record that was read may be unfinished in a backlog. Thread-safe.
+	 */
+	default boolean mayHold(ConsumerRecord<byte[], byte[]> record) {
+		Backlog backlog = (from() <= record.offset()) ? find(Digests.ofKey(record.key())) : null;
+		return backlog != null && backlog.from() <= record.offset();
+	}
+
+	/**
+	 * The backlog of a tenant or lane that has a record in memory, or null. Thread-safe.
+	 */
+	default @Nullable Backlog partyOf(Delivery delivery) {
+		return null;
+	}
+
+	/**
+	 * Reads a record of a backlog before its turn, for an operator. Thread-safe.
+	 * @param action runs on the consumer thread, before the record can start
+	 * @return whether the action has run, which it does not if no backlog has the record;
+	 * or {@code null} if records must wait for their turn. Cancel it to end the request
+	 */
+	default @Nullable CompletableFuture<Boolean> actOutOfTurn(long offset, Consumer<Delivery> action) {
+		return null;
+	}
+
 	/** Whether a former owner has left a backlog at an offset. Thread-safe. */
 	default boolean isInherited(long offset) {
 		return false;
@@ -184,6 +211,9 @@ public interface BacklogStrategy {
 
 		/** Roughly the number of its records that wait in the log. */
 		long shownInLog();
+
+		/** It has no record in the log from this offset on. */
+		long shownEnd();
 
 		/** Number of its records that have finished since it left the window. */
 		long finished();
