@@ -38,6 +38,7 @@ import org.springframework.util.ClassUtils;
 
 import io.queuestarter.docs.Examples.Example;
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Checkout;
 import io.queuestarter.testkit.Database;
 import io.queuestarter.testkit.QueueApp;
 
@@ -61,6 +62,8 @@ final class Recipe implements AutoCloseable {
 	private String text;
 
 	private List<Class<?>> types;
+
+	private boolean hasEndpoints;
 
 	private QueueApp app;
 
@@ -92,6 +95,11 @@ final class Recipe implements AutoCloseable {
 	/** Adds a setting, or replaces that of the recipe. */
 	Recipe with(String key, Object value) {
 		this.settings.put(key, value);
+		return this;
+	}
+
+	Recipe withEndpoints() {
+		this.hasEndpoints = true;
 		return this;
 	}
 
@@ -127,6 +135,9 @@ final class Recipe implements AutoCloseable {
 			});
 		if (hasDatabase) {
 			builder.with("url", createDatabase());
+		}
+		if (this.hasEndpoints) {
+			Checkout.exposed(builder);
 		}
 		YamlPropertiesFactoryBean yaml = new YamlPropertiesFactoryBean();
 		yaml.setResources(new ByteArrayResource(Broker.bytes(blocks("yaml"))));

@@ -12,7 +12,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -32,6 +35,7 @@ import io.queuestarter.QueueRegistry;
 import io.queuestarter.QueueRetryException;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
+import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.QueueApp;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -313,6 +317,51 @@ class RecipeTests {
 
 		assertThat(requests).hasSize(2);
 		assertThat(requests.get(1)).isAfter(requests.get(0).plusMillis(1900));
+	}
+
+	@Test
+	void eachCustomerOfWebhooksHasItsOwnPace() throws IOException {
+		Map<String, List<Instant>> calls = new ConcurrentHashMap<>();
+		Function<String, List<Instant>> callsOf = (customer) -> calls.computeIfAbsent(customer,
+				(name) -> new CopyOnWriteArrayList<>());
+		AtomicBoolean isDown = new AtomicBoolean(true);
+		String url = serve((body) -> {
+			String customer = body.replaceAll(".*:\"|\"}", "");
+			callsOf.apply(customer).add(Instant.now());
+			return (customer.equals("down") && isDown.get()) ? 503
+					: (customer.equals("busy") && callsOf.apply(customer).size() == 1) ? 429 : 204;
+		});
+		// With one call at a time, none is under way when a customer asks for a delay.
+		Recipe webhooks = read("webhooks", "events")
+			.with("kafka-queue.listeners.webhooks.dispatch.tenant-max-in-flight", 1)
+			.withEndpoints()
+			.start();
+		Http http = Http.actuator(webhooks.app());
+		assertThat(
+				http.post("queues/webhooks", Map.of("action", "pause", "tenant", "paused", "reason", "asked")).status())
+			.isEqualTo(200);
+		for (String customer : List.of("down", "paused", "busy", "slow", "healthy")) {
+			webhooks.db()
+				.sql("insert into customer values (?, ?, ?)")
+				.params(customer, url, customer.equals("slow") ? 60 : null)
+				.update();
+			IntStream.range(0, 4)
+				.forEach((event) -> webhooks.send("events", null, "{'to':'" + customer + "'}", "customer", customer));
+		}
+
+		QueueApp.eventually()
+			.until(() -> callsOf.apply("slow").size() == 4 && callsOf.apply("busy").size() == 5
+					&& callsOf.apply("healthy").size() == 4);
+		// The first call also starts the client, so it may arrive late.
+		assertThat(callsOf.apply("slow").get(3)).isAfter(callsOf.apply("slow").get(0).plusMillis(1_500));
+		assertThat(callsOf.apply("busy").get(1)).isAfter(callsOf.apply("busy").get(0).plusMillis(1_900));
+		assertThat(callsOf.apply("down")).isNotEmpty();
+		assertThat(callsOf.apply("paused")).isEmpty();
+
+		isDown.set(false);
+		http.post("queues/webhooks", Map.of("action", "resume", "tenant", "paused"));
+		QueueApp.eventually().until(() -> webhooks.app().queue("webhooks").outcomes().acknowledgedCount() == 20);
+		assertThat(callsOf.apply("paused")).hasSize(4);
 	}
 
 	@Test
