@@ -127,6 +127,49 @@ logging:
     org.springframework.kafka.listener: off
 
 ---
+# --webhooks activates this profile
+spring:
+  config:
+    activate:
+      on-profile: webhooks
+
+demo:
+  rate: 100
+  tick: 10s
+  patience: 90s
+
+kafka-queue:
+  listeners:
+    webhooks:
+      dispatch:
+        tenant-header: customer
+        tenant-rate: 12000/m
+      retry:
+        max-interval: 2s
+  # The demo has no login, so only this host may reach it
+  security:
+    write-roles: "*"
+  dlq:
+    show-payloads: always   # names of customers are header values
+
+server:
+  address: localhost
+
+management:
+  endpoint:
+    queues:
+      access: unrestricted
+  endpoints:
+    web:
+      exposure:
+        include: health,queues,queueui
+
+# The list of tenants shows the failures
+logging:
+  level:
+    io.queuestarter.failures: off
+
+---
 # --page activates this profile
 spring:
   config:

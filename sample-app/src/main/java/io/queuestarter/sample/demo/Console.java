@@ -136,6 +136,10 @@ final class Console {
 				+ String.format(Locale.ROOT, "%,7d %,9d %,8d  |%,7d %,9d %,8d", waiting.toArray()));
 	}
 
+	void tenantLine(String name, String state, String backlog, String error) {
+		this.out.println(String.format(Locale.ROOT, "   %-12s %-8s %7s   %s", name, state, backlog, error));
+	}
+
 	void promises(List<Promise> promises) {
 		this.out.println("   kept   promise");
 		for (Promise promise : promises) {

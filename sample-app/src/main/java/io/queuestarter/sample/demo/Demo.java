@@ -17,9 +17,10 @@ import io.queuestarter.sample.SampleApplication;
 
 /**
  * Plays a demo as soon as the example service has started: {@code --orders},
- * {@code --outage}, {@code --rush}, {@code --ledger}, {@code --lanes}, {@code --page}, or
- * else the comparison of three listeners, after which the service keeps running unless
- * there is {@code --once}. The exit code is 0 if the demo succeeded.
+ * {@code --outage}, {@code --rush}, {@code --ledger}, {@code --lanes},
+ * {@code --webhooks}, {@code --page}, or else the comparison of three listeners, after
+ * which the service keeps running unless there is {@code --once}. The exit code is 0 if
+ * the demo succeeded.
  * <p>
  * Registered in {@code META-INF/spring.factories}, so that the service does not know of
  * it. Does nothing in tests.
@@ -40,6 +41,8 @@ final class Demo implements SpringApplicationRunListener {
 
 	private final boolean ledger;
 
+	private final boolean webhooks;
+
 	Demo(SpringApplication application, String[] args) {
 		this.application = application;
 		this.enabled = application.getMainApplicationClass() == SampleApplication.class;
@@ -47,6 +50,7 @@ final class Demo implements SpringApplicationRunListener {
 		this.page = new DefaultApplicationArguments(args).containsOption("page");
 		this.rush = new DefaultApplicationArguments(args).containsOption("rush");
 		this.ledger = new DefaultApplicationArguments(args).containsOption("ledger");
+		this.webhooks = new DefaultApplicationArguments(args).containsOption("webhooks");
 	}
 
 	@Override
@@ -62,6 +66,9 @@ final class Demo implements SpringApplicationRunListener {
 			}
 			if (this.ledger) {
 				profiles.add("ledger");
+			}
+			if (this.webhooks) {
+				profiles.add("webhooks");
 			}
 			if (this.page) {
 				profiles.add("page");
@@ -90,6 +97,9 @@ final class Demo implements SpringApplicationRunListener {
 			}
 			if (this.ledger) {
 				exit(context, context.getBean(LedgerStory.class).tell());
+			}
+			if (this.webhooks) {
+				exit(context, context.getBean(WebhookStory.class).tell());
 			}
 			String port = context.getEnvironment().getProperty("local.server.port");
 			if (this.page) {

@@ -30,7 +30,8 @@ class DemoConfiguration {
 	KafkaAdmin.NewTopics trips() {
 		return new KafkaAdmin.NewTopics(Stream
 			.of(Design.NATIVE.topic(), Design.PARALLEL.topic(), Design.QUEUE.topic(), LanesQueue.TOPIC,
-					LanesQueue.SIDE_TOPIC, BacklogController.TOPIC, RushQueues.TOPIC, LedgerQueues.TOPIC, "charges")
+					LanesQueue.SIDE_TOPIC, BacklogController.TOPIC, RushQueues.TOPIC, LedgerQueues.TOPIC,
+					WebhookQueue.TOPIC, "charges")
 			.map((topic) -> TopicBuilder.name(topic).partitions(1).build())
 			.toArray(NewTopic[]::new));
 	}
