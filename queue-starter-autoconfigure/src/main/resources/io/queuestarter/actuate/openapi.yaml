@@ -311,7 +311,7 @@ components:
       required: [value]
       additionalProperties: false
       properties:
-        value: { type: string, description: "The new value, such as `50` or `30s`; or `configured` to end the change" }
+        value: { type: string, description: "The new value, such as `50`, `30/m` or `30s`; or `configured` to end the change" }
         target: { type: string, description: A lane. Omit it for the whole queue }
         tenant: { type: string, description: "The tenant whose `rate` changes, in place of a target. An empty text names the records without a tenant" }
         duration: { type: string, description: "Time after which the change ends by itself, such as `1h`" }
@@ -861,7 +861,7 @@ components:
       type: object
       required: [value]
       properties:
-        value: { type: string, x-right: read, description: "A number, a duration in the format of ISO 8601, `off` or `configured`" }
+        value: { type: string, x-right: read, description: "A number, a rate such as `30/m`, a duration in the format of ISO 8601, `off` or `configured`" }
     SearchStep:
       description: One step of a search for records
       x-java: QueueSearchEndpoint.Found
