@@ -102,7 +102,7 @@ public final class PartyBacklog extends BacklogInLog {
 	}
 
 	/** Whether new records of its party belong to it. */
-	boolean isOpenEnded() {
+	public boolean isOpenEnded() {
 		return this.end == Long.MAX_VALUE;
 	}
 

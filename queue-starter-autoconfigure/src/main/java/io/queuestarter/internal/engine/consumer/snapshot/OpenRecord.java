@@ -14,6 +14,7 @@ import org.apache.kafka.common.record.TimestampType;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.TimeSource;
+import io.queuestarter.internal.engine.deferred.DeferredKeys;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.ErrorMessage;
@@ -77,7 +78,7 @@ public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Dur
 				(attempt != null && !attempt.hasLeft()) ? millis(attempt.elapsedNanos(nowNanos)) : null,
 				delivery.attempts(), delivery.lastError(), delivery.lastDecision(), next,
 				(attempt != null) ? () -> attempt.stack().stream().map(StackTraceElement::toString).toList() : List::of,
-				delivery.lastMessage(), isFollower(delivery), delivery.isInBacklog());
+				delivery.lastMessage(), isFollower(delivery), delivery.isInBacklog() && delivery.range().backlogs() instanceof DeferredKeys);
 	}
 
 	private static boolean isFollower(Delivery delivery) {

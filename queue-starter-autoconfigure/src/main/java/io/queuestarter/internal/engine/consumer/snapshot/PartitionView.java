@@ -41,7 +41,7 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
  * @param old the old records that {@code fresh-first} has jumped over
  * @param settledAhead number of offsets from {@code next} on that an earlier owner has
  * settled
- * @param deferred the keys whose backlogs wait in the log
+ * @param deferred the backlogs that wait in the log
  */
 public record PartitionView(TopicPartition partition, boolean scheduled, int scheduledInMemory, boolean paused,
 		Commit commit, long watermark, Instant unmovedSince, long next, LogBounds log, int window, int tracked,
@@ -78,7 +78,7 @@ public record PartitionView(TopicPartition partition, boolean scheduled, int sch
 	 * records after it do not count either.
 	 */
 	public long backlog() {
-		if (this.deferred.keys() > 0) {
+		if (this.deferred.hasBacklogs()) {
 			// The lag has all records that have finished since the oldest backlog began.
 			return Math.max(0, unfinished() - notDue());
 		}
@@ -96,11 +96,11 @@ public record PartitionView(TopicPartition partition, boolean scheduled, int sch
 	}
 
 	/**
-	 * Number of settled records above the watermark. With deferred keys, it is estimated
+	 * Number of settled records above the watermark. With deferred backlogs, it is estimated
 	 * from the offsets, and is what runs again if the commit's metadata is ignored.
 	 */
 	public int finished() {
-		return (this.deferred.keys() == 0) ? this.settled : (int) Math.min(Integer.MAX_VALUE, Math.max(0,
+		return !this.deferred.hasBacklogs() ? this.settled : (int) Math.min(Integer.MAX_VALUE, Math.max(0,
 				this.next + this.settledAhead - this.watermark - this.outstanding - this.deferred.recordsInLog()));
 	}
 

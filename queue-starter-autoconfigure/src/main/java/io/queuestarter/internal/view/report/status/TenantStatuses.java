@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.internal.engine.deferred.PartyBacklog;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
@@ -100,8 +101,9 @@ public final class TenantStatuses {
 
 	/** Returns the number of the backlog's records in the log whose tenant is known. */
 	private long add(BacklogStrategy.Backlog backlog) {
-		// The records of a deferred key are assumed to have one tenant.
-		Delivery first = backlog.first();
+		// The records of a deferred key are assumed to have one tenant. A backlog that was
+		// deferred by other headers, before a deployment, may have many.
+		Delivery first = (backlog instanceof PartyBacklog party && !party.isOpenEnded()) ? null : backlog.first();
 		Tally tally = (first != null) ? tallyOf(first) : null;
 		long inLog = (tally != null) ? backlog.shownInLog() : 0;
 		if (tally != null) {
