@@ -845,7 +845,7 @@ components:
         message: { type: [string, 'null'], x-right: payloads, description: "Its message, hidden and masked; null without an exception, or if only another instance knows it" }
         stops: { type: [string, 'null'], x-right: read, description: "The ordered partition that its held records stop, or null" }
         instances: { type: array, items: { type: string }, x-right: read, description: The instances that report it }
-        actions: { type: array, items: { type: string }, x-right: read, description: "The actions that would have an effect. `rate` and `reset-rate` stand for a change of its limit" }
+        actions: { type: array, items: { type: string }, x-right: read, description: "The actions that are possible, if its name is known. `rate` and `reset-rate` stand for a change of its limit" }
     ContentRights:
       description: What the user may learn about the content of records
       x-java: QueuesEndpoint.ContentRights

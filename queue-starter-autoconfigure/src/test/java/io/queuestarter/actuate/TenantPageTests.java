@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 
 import com.microsoft.playwright.Locator;
+import com.microsoft.playwright.Page;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.microsoft.playwright.options.AriaRole;
 import org.junit.jupiter.api.Tag;
@@ -68,6 +69,55 @@ class TenantPageTests extends BrowserVisits {
 			handlers.forEach((each) -> each.hold.release());
 			RigService.patiently().until(processed, (count) -> count == 3_200);
 		}
+	}
+
+	@Test
+	void operatorFindsATenantAndPausesLimitsAndSkipsIt() {
+		try (QueueApp app = withTenants().start()) {
+			Checkout handler = app.bean(Checkout.class);
+			send("fine", 20, "mastercard");
+			send("bad", 3, "visa");
+			RigService.patiently().until(() -> handler.processed.size() == 20);
+
+			visit(app, "", null, (page) -> {
+				link(page, Charges.ID).click();
+				link(page, "Tenants").click();
+				sees(page, "Declined");
+				page.getByLabel("Name of a tenant").fill("a/b c");
+				button(page, "Find").click();
+				sees(page, "Idle");
+				act(page, "Pause", null);
+				sees(page, "Paused tenant 'a/b c'");
+				act(page, "Set rate", "30/m");
+				sees(page, "limit 30/m");
+
+				send("held", 500, "a/b c");
+				link(page, "Overview").click();
+				sees(page, "Tenant 'a/b c' is paused by an operator.");
+				link(page, "Tenants").click();
+				PlaywrightAssertions.assertThat(page.getByRole(AriaRole.ROW).nth(1)).containsText("500");
+				look(page, "tenant-list");
+
+				act(page, "Skip", null);
+				sees(page, "500 records of tenant 'a/b c'. All records of the plan have ended.");
+				button(page, "Reset rate: tenant 'a/b c'").click();
+				sees(page, "Reset the rate of tenant 'a/b c'");
+				button(page, "Resume: tenant 'a/b c'").click();
+				sees(page, "Resumed tenant 'a/b c'");
+			});
+			send("fine-again", 1, "a/b c");
+			RigService.patiently().until(() -> handler.processed.size() > 20);
+			assertThat(handler.processed).noneMatch((payload) -> payload.startsWith("held"));
+		}
+	}
+
+	private static void act(Page page, String name, String rate) {
+		button(page, name + ": tenant 'a/b c'").click();
+		page.getByLabel("Reason, for").fill("INC-7");
+		if (rate != null) {
+			page.getByLabel("New rate").fill(rate);
+		}
+		confirm(page, name);
 	}
 
 	@ParameterizedTest

@@ -7,10 +7,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.QueuePayloadMask;
 import io.queuestarter.internal.actuate.answer.TenantDetail;
@@ -18,9 +18,13 @@ import io.queuestarter.internal.actuate.answer.TenantList;
 import io.queuestarter.internal.actuate.content.ContentView;
 import io.queuestarter.internal.actuate.content.GroupContents;
 import io.queuestarter.internal.actuate.content.TenantNames;
+import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.control.browse.scan.RecordLookup;
 import io.queuestarter.internal.control.browse.search.ContentReader;
 import io.queuestarter.internal.control.browse.search.LetterFilters;
+import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.control.commands.TenantCommand;
+import io.queuestarter.internal.view.report.status.RecordDetail;
 import io.queuestarter.internal.view.report.status.TenantState;
 import io.queuestarter.internal.view.report.status.TenantStatus;
 import io.queuestarter.internal.view.report.verdict.Group;
@@ -32,12 +36,14 @@ import io.queuestarter.internal.view.search.Hit;
 import io.queuestarter.internal.view.search.Query;
 import io.queuestarter.internal.view.search.RecordSearch;
 import io.queuestarter.internal.view.search.RecordStatus;
+import io.queuestarter.testkit.Cases;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 /** What an instance shows of the tenants of the whole group. */
 @ExtendWith(Quiet.class)
+@Tag("simulation")
 class TenantReportTests {
 
 	private final TenantNames names = new TenantNames();
@@ -146,7 +152,7 @@ class TenantReportTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(ints = { 0, 26_000 })
+	@Cases(value = "0", variants = "26000")
 	void searchCountsAMovedRecordOnce(int laterRecords) {
 		start(tenants().with("dispatch.tenant-max-in-flight", 5));
 		for (int count : List.of(20, 1_480)) {
@@ -178,8 +184,103 @@ class TenantReportTests {
 			.doesNotContain(RecordStatus.State.SETTLED, RecordStatus.State.PROCESSED);
 	}
 
+	@ParameterizedTest
+	@Cases(value = "DOWN", variants = { "PAUSED", "LIMITED" })
+	@Tag("slow")
+	void deferredTenantIsCountedAndIsNeitherAKeyNorAStuckPartition(TenantState state) {
+		start(withSmallWindow());
+		hold("acme", state);
+		runBesideHealthyTenant(2);
+		for (int count : List.of(100, 2_900)) {
+			this.world.send(count, (trip, number) -> {
+				trip.tenant = "acme";
+				trip.partition = 0;
+			});
+			runBesideHealthyTenant(5);
+		}
+		for (int round = 0; round < 32; round++) {
+			runBesideHealthyTenant(1);
+			this.world.run(9_000);
+		}
+
+		long unfinished = this.world.trips.stream().filter((trip) -> trip.processed == Trip.NEVER).count();
+		TenantDetail acme = worst(other(), true).tenants().getFirst();
+		assertThat(acme)
+			.extracting(TenantDetail::name, TenantDetail::state, TenantDetail::backlog, TenantDetail::estimated)
+			.containsExactly("acme", state, unfinished, true);
+		assertThat(other().summary().load().backlog()).isEqualTo(unfinished);
+		Group group = other().reports.of(other().queue);
+		assertThat(group.partitions().values()).map(Group.Owned::status).allSatisfy((partition) -> {
+			assertThat(partition.deferredKeys()).isZero();
+			assertThat(partition.records()).noneMatch(RecordDetail::deferred);
+			assertThat(partition.stuck()).isZero();
+		});
+		assertThat(group.reports()).flatMap((report) -> report.status().findings())
+			// An outage that holds the commit of a source partition is still a finding.
+			.filteredOn((finding) -> state != TenantState.DOWN || !World.TOPIC.equals(finding.topic()))
+			.noneMatch((finding) -> finding.kind() == Finding.Kind.WATERMARK_STUCK
+					|| finding.kind() == Finding.Kind.KEYS_BLOCKING);
+		assertThat(verdict(other(), true).partition()).isNull();
+	}
+
+	@Test
+	void verdictNamesPausedTenantsEvenWithoutRecords() {
+		start(tenants());
+		List.of("a", "b", "c", "d", "e", "f", "g").forEach(this.world.operator::pauseTenant);
+		this.world.run(5_000);
+
+		assertThat(verdict(other(), true).text())
+			.matches("Tenants ('[a-g]', ){4}'[a-g]' and 2 more are paused by an operator\\.");
+		assertThat(verdict(other(), false)).extracting(Verdict::level, Verdict::text)
+			.containsExactly(Verdict.Level.WAITING, "7 tenants are paused by an operator.");
+		assertThat(find("a").actions()).containsExactly("resume", "rate", "dead-letter-tenant", "skip-tenant");
+	}
+
+	@ParameterizedTest
+	@Cases(value = "1000", variants = "5")
+	@Tag("slow")
+	void verdictSaysIfAPausedTenantHasMoreKeysThanCanBeDeferred(int keys) {
+		start(tenants().with("ordering", "key"));
+		this.world.operator.pauseTenant("acme");
+		this.world.send(30_000, (trip, number) -> {
+			trip.tenant = "acme";
+			trip.key = "key-" + number % keys;
+			trip.partition = 0;
+		});
+		runBesideHealthyTenant(20);
+
+		boolean isStopped = this.world.trips.stream()
+			.anyMatch((trip) -> trip.tenant.equals("healthy") && trip.processed == Trip.NEVER
+					&& trip.sent < this.world.millis() - 5_000);
+		Verdict verdict = verdict(other(), true);
+		assertThat(isStopped).as(verdict.text()).isEqualTo(keys > 64);
+		assertThat(verdict.level()).as(verdict.text()).isEqualTo(isStopped ? Verdict.Level.BAD : Verdict.Level.WAITING);
+		assertThat(verdict.text()).endsWith("Tenant 'acme' is paused by an operator.");
+		assertThat(verdict.text()
+			.contains(
+					"trips-0 has stopped for all tenants, because tenant 'acme' is held, and has more keys than can be deferred."))
+			.isEqualTo(isStopped);
+		TenantDetail acme = find("acme");
+		assertThat(acme.atLeast() || acme.backlog() == 30_000).isTrue();
+		assertThat(acme.backlog() < 30_000).isEqualTo(isStopped);
+	}
+
+	private void hold(String tenant, TenantState state) {
+		switch (state) {
+			case PAUSED -> this.world.operator.pauseTenant(tenant);
+			case DOWN -> this.world.down.add(tenant);
+			default -> this.world.operator.give(new TenantCommand(Command.Action.LIMIT_TENANT, tenant, "1/h")
+				.command(this.world.now(), null, "operator", "test"));
+		}
+	}
+
 	private static Setup tenants() {
 		return new Setup().withReports().with("dispatch.tenant-header", "tenant").on(2, 2);
+	}
+
+	/** So a few thousand records are enough to be deferred. */
+	private static Setup withSmallWindow() {
+		return tenants().with("ledger.capacity", 2_000);
 	}
 
 	private void start(Setup setup) {

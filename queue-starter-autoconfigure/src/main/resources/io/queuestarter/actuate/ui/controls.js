@@ -221,7 +221,7 @@ async function actOnTenant(id, tenant, what, [action, label, done, effect]) {
   }
   const records = `${plan.estimated ? 'an estimated ' : ''}${some(plan.records, 'record')} of ${what}`;
   const given = await ask([h('p', { id: 'tenant-plan' }, h('strong', {}, `${label} ${records}? `), effect),
-    h('p', {}, 'This covers all its unfinished records, in all lanes. An estimate may leave out many. Records that are sent from now on are left alone. A running handler may still finish its work.')], label);
+    h('p', {}, 'This covers all its unfinished records in all lanes, also those that are scheduled for later. An estimate may leave out many. Records that are sent from now on are left alone. A running handler may still finish its work.')], label);
   return given ? command([id], { action, planId: plan.planId, ...given }, `${done} ${records}`) : '';
 }
 
@@ -254,7 +254,7 @@ export function tenantControls(id, tenant, { actions, rate }, place) {
     }),
     button('reset-rate', 'Reset rate', () => command([id, 'rate'], { tenant, value: 'configured' }, 'Reset the rate of ' + what)),
     TENANT_ACTIONS.map((kind) => button(kind[0], kind[1], () => actOnTenant(id, tenant, what, kind))),
-    button('cancel-tenant', 'Stop the action', async () => {
+    button('cancel-tenant', 'Stop ending its records', async () => {
       const given = await ask(`Stop ending the records of ${what}? Its remaining records then run.`, 'Stop');
       return given ? command([id], { action: 'cancel-tenant', tenant, ...given }, 'Stopped') : '';
     }));

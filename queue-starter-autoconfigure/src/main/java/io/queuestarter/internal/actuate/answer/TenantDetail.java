@@ -3,8 +3,10 @@ package io.queuestarter.internal.actuate.answer;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 import org.jspecify.annotations.Nullable;
 
@@ -12,6 +14,11 @@ import io.queuestarter.internal.actuate.content.Excerpt;
 import io.queuestarter.internal.actuate.content.GroupContents;
 import io.queuestarter.internal.actuate.content.TenantNames;
 import io.queuestarter.internal.base.names.WrittenRate;
+import io.queuestarter.internal.control.QueueControl;
+import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.control.commands.TenantEndings;
+import io.queuestarter.internal.control.commands.TenantPlan;
+import io.queuestarter.internal.engine.delivery.Digests;
 import io.queuestarter.internal.engine.pace.TenantDirective;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.view.report.status.Report;
@@ -44,7 +51,7 @@ import io.queuestarter.internal.view.report.verdict.GroupTenants;
  * only another instance knows it
  * @param stops the ordered partition that its held records stop, or {@code null}
  * @param instances the instances that report it
- * @param actions the actions that would have an effect; {@code rate} and
+ * @param actions the actions that are possible, if its name is known; {@code rate} and
  * {@code reset-rate} stand for a change of its limit
  */
 public record TenantDetail(@Nullable String name, boolean exactName, String lane, TenantState state, long backlog,
@@ -80,7 +87,32 @@ public record TenantDetail(@Nullable String name, boolean exactName, String lane
 				tenant.state(), tenant.backlog(), tenant.isEstimate(), tenants.isLowerBound(tenant), tenant.oldest(),
 				tenant.inFlight(), tenant.perSecond(), (rate != null) ? WrittenRate.ofPerSecond(rate).toString() : null,
 				directive.rate() != null, tenant.error(), failed, message, tenant.stops(),
-				parts.stream().map((part) -> tenants.group().nameOf(part.getKey())).sorted().toList(), List.of());
+				parts.stream().map((part) -> tenants.group().nameOf(part.getKey())).sorted().toList(),
+				(name != null) ? actionsOf(tenant, name, directive, contents.queue()) : List.of());
+	}
+
+	/** Commands know no tenants if only the key of a circuit breaker shares the slots. */
+	private static List<String> actionsOf(TenantStatus tenant, String name, TenantDirective directive, Queue queue) {
+		Set<String> lanes = TenantPlan.headersOf(queue).keySet();
+		if (!lanes.contains(tenant.lane())) {
+			return List.of();
+		}
+		List<String> actions = new ArrayList<>(List.of(directive.isPaused() ? "resume" : "pause", "rate"));
+		if (directive.rate() != null) {
+			actions.add("reset-rate");
+		}
+		TenantEndings endings = QueueControl.of(queue).commands().keyCommands().tenants();
+		Command ending = endings.on(Digests.ifLong(name));
+		if (ending != null && !endings.isDone(ending)) {
+			actions.add("cancel-tenant");
+			return actions;
+		}
+		// Even a tenant without a backlog may have unread or scheduled records.
+		if (lanes.stream().allMatch((lane) -> RecordActions.hasDeadLetters(queue, lane))) {
+			actions.add("dead-letter-tenant");
+		}
+		actions.add("skip-tenant");
+		return actions;
 	}
 
 	private static TenantDirective directiveOf(TenantStatus tenant, Queue queue) {

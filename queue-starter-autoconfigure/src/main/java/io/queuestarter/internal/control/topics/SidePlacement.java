@@ -158,7 +158,7 @@ public final class SidePlacement {
 		long lost = this.queue.partitions()
 			.stream()
 			.filter((view) -> view.partition().topic().equals(topic.name()))
-			.mapToLong((view) -> Math.max(view.outstanding(), view.lag() - view.settled()))
+			.mapToLong((view) -> Math.max(view.outstanding(), view.lag() - view.finished()))
 			.sum();
 		if (lost > 0) {
 			LOGGER.error(

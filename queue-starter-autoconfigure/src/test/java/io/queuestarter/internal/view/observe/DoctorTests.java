@@ -108,7 +108,7 @@ class DoctorTests {
 				new PartitionView.Commit(12, 0, false, failingSince, 0), 17, unmovedSince, 30,
 				new LogBounds(0, 30, -1, retention, -1), 100, 13, 0, 13, List.of(13),
 				new OpenRecord(record, "default", Duration.ofSeconds(1), "IN_FLIGHT", null, null, 2, "IOException",
-						null, null, List::of, null, false, false),
+						null, null, List::of, null, false, false, false),
 				null, null, false, Instant.EPOCH, Backlog.NONE, 0, DeferredView.NONE);
 		List<Finding> findings = new ArrayList<>();
 		PartitionCheck.examine(view, false, SETTINGS, NOW, findings);

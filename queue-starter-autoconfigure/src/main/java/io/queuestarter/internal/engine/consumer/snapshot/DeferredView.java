@@ -9,12 +9,13 @@ import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 
 /**
- * A snapshot of the backlogs that have left the window of one partition: those of deferred
- * keys in an ordered source, or of deferred tenants and lanes in a side partition.
+ * A snapshot of the backlogs that have left the window of one partition: those of
+ * deferred keys in an ordered source, or of deferred tenants and lanes in a side
+ * partition.
  *
  * @param keys number of deferred keys; tenants and lanes do not count
- * @param recordsInLog roughly the number of the backlogs' records that were read once, and
- * wait in the log
+ * @param recordsInLog roughly the number of the backlogs' records that were read once,
+ * and wait in the log
  * @param from the lowest offset that may hold such a record, or {@link Long#MAX_VALUE}
  * @param refusal why keys that stop the partition are not deferred, or {@code null}
  */

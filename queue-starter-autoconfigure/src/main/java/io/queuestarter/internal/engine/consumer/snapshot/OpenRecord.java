@@ -20,7 +20,9 @@ import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.ErrorMessage;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.dispatch.Obstacle;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
+import io.queuestarter.internal.engine.outage.Circuit;
 
 /**
  * A record that was polled and is not settled, for operators.
@@ -40,11 +42,13 @@ import io.queuestarter.internal.engine.dispatch.TaskQueue;
  * @param isFollower whether an earlier record of its key or partition is unfinished,
  * whatever else it waits for
  * @param isDeferred whether it belongs to the backlog of a deferred key
+ * @param waitsWithTenant whether it waits as all records of its tenant do, which may last
+ * for days while other tenants run
  */
 public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Duration age, String state,
 		@Nullable WaitReason waitsFor, @Nullable Duration running, int attempt, @Nullable String error,
 		@Nullable String decision, @Nullable Instant nextAttempt, Supplier<List<String>> stack,
-		@Nullable ErrorMessage message, boolean isFollower, boolean isDeferred) {
+		@Nullable ErrorMessage message, boolean isFollower, boolean isDeferred, boolean waitsWithTenant) {
 
 	/** Tells a dropped record from one without key and value, whose size is -1. */
 	private static final int DROPPED = -2;
@@ -78,7 +82,27 @@ public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Dur
 				(attempt != null && !attempt.hasLeft()) ? millis(attempt.elapsedNanos(nowNanos)) : null,
 				delivery.attempts(), delivery.lastError(), delivery.lastDecision(), next,
 				(attempt != null) ? () -> attempt.stack().stream().map(StackTraceElement::toString).toList() : List::of,
-				delivery.lastMessage(), isFollower(delivery), delivery.isInBacklog() && delivery.range().backlogs() instanceof DeferredKeys);
+				delivery.lastMessage(), isFollower(delivery),
+				delivery.isInBacklog() && delivery.range().backlogs() instanceof DeferredKeys,
+				waitsWithTenant(delivery));
+	}
+
+	/** A failing record is a fault even if the next attempt waits for the rate. */
+	private static boolean waitsWithTenant(Delivery delivery) {
+		TaskQueue<Delivery> queue = delivery.queue();
+		String tenant = delivery.tenantOrNull();
+		if (queue == null || tenant == null) {
+			return false;
+		}
+		Circuit circuit = delivery.lastCircuit();
+		if (delivery.copiedFrom() != null && (delivery.isParkedFor(WaitReason.OUTAGE)
+				|| (circuit != null && circuit.pauseOf(tenant).isPaused() && !delivery.mayHaveCopy()))) {
+			return true;
+		}
+		boolean waitsToStart = delivery.state() == DeliveryState.QUEUED || delivery.isParkedFor(WaitReason.RETRY)
+				|| delivery.isParkedFor(WaitReason.FETCH) || delivery.isParkedFor(WaitReason.TENANT);
+		Obstacle hold = waitsToStart ? queue.holdOfTenant(delivery) : null;
+		return hold != null && (hold != Obstacle.TENANT_RATE || !delivery.hasFailed());
 	}
 
 	private static boolean isFollower(Delivery delivery) {

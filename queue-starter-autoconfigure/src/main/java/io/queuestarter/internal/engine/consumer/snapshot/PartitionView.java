@@ -96,8 +96,9 @@ public record PartitionView(TopicPartition partition, boolean scheduled, int sch
 	}
 
 	/**
-	 * Number of settled records above the watermark. With deferred backlogs, it is estimated
-	 * from the offsets, and is what runs again if the commit's metadata is ignored.
+	 * Number of settled records above the watermark. With deferred backlogs, it is
+	 * estimated from the offsets, and is what runs again if the commit's metadata is
+	 * ignored.
 	 */
 	public int finished() {
 		return !this.deferred.hasBacklogs() ? this.settled : (int) Math.min(Integer.MAX_VALUE, Math.max(0,

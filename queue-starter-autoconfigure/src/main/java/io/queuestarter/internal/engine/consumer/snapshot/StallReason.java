@@ -16,7 +16,7 @@ public enum StallReason {
 
 	/**
 	 * The first record waits on purpose: for its scheduled time, a requested retry delay,
-	 * or its own zone.
+	 * its own zone, or with all records of its tenant.
 	 */
 	DELAY,
 
@@ -51,6 +51,9 @@ public enum StallReason {
 			return isPaused ? PAUSE : isLimited ? FETCH_LIMIT : FETCH;
 		}
 		WaitReason reason = head.waitsFor();
+		if (head.waitsWithTenant() && reason != WaitReason.PAUSE) {
+			return isLimited ? BLOCKING_DELAY : DELAY;
+		}
 		if (reason == null) {
 			return RECORD;
 		}

@@ -101,7 +101,8 @@ public final class TenantStatuses {
 
 	/** Returns the number of the backlog's records in the log whose tenant is known. */
 	private long add(BacklogStrategy.Backlog backlog) {
-		// The records of a deferred key are assumed to have one tenant. A backlog that was
+		// The records of a deferred key are assumed to have one tenant. A backlog that
+		// was
 		// deferred by other headers, before a deployment, may have many.
 		Delivery first = (backlog instanceof PartyBacklog party && !party.isOpenEnded()) ? null : backlog.first();
 		Tally tally = (first != null) ? tallyOf(first) : null;
