@@ -164,6 +164,15 @@ class HandoverTests {
 	}
 
 	@Test
+	void resultIsSentAlthoughAnEarlierNoticeHasNoAnswer() {
+		World world = handedOver(8_000);
+
+		world.faults.withholdAnswers(MINUTE, false);
+
+		assertThat(repeats(world)).isZero();
+	}
+
+	@Test
 	void resultDoesNotCountForAnotherRecordAtItsOffset() {
 		World world = handedOver(8_000);
 		world.leave(world.instances.get(1));

@@ -153,10 +153,11 @@ public final class KeptCalls {
 		if (current.running().isEmpty() && (isStored || isOverdue || this.lastNotice == null)) {
 			return true;
 		}
-		boolean isDue = !isStored || nowNanos - this.sentNanos >= RENEWAL_NANOS;
-		// Only one write is in progress at a time. The channel is checked only before
-		// the first notice, because a new owner may be waiting for the later ones.
-		if (isDue && this.lastWrite.isDone() && (this.lastNotice != null || channel.isUsable(this.isLeaving))) {
+		boolean isNews = !current.equals(this.lastNotice) || nowNanos - this.sentNanos >= RENEWAL_NANOS;
+		// Once a new owner may be waiting, a notice waits neither for the answer to the
+		// last one, which may be lost, nor for a check of the channel.
+		boolean isDue = this.lastWrite.isDone() ? isNews || !isStored : isNews && isAnnounced();
+		if (isDue && (this.lastNotice != null || channel.isUsable(this.isLeaving))) {
 			this.lastNotice = current;
 			this.sentNanos = nowNanos;
 			this.lastWrite = channel.write(current).thenApply(this::noteFirstPosition);
