@@ -71,6 +71,23 @@ class HeldKeyRetentionTests {
 			.contains("'trips-dlq'", "retention.ms is 60000", "do not purge");
 	}
 
+	@Test
+	void timeWithoutASlotDoesNotCountAgainstTheFirstCallOfARecord() {
+		start(holding().with("dispatch.max-in-flight", 1), "retention.ms", MINUTE);
+		List<Trip> held = this.world.send(2, (trip, number) -> {
+			trip.key = "held";
+			trip.retryAfter = (number == 0) ? HOUR : 0;
+			trip.millis = 2_000;
+		});
+		run(28_000);
+
+		this.world.send(1, Shop.taking(19_000));
+		run(25_000);
+
+		assertThat(letters()).containsExactly(held.get(0));
+		assertThat(held.get(1).successes).isOne();
+	}
+
 	@ParameterizedTest
 	@ValueSource(strings = { "batches", "lanes", "partition", "topics", "long limit", "many attempts", "deployments",
 			"crash", "delay" })

@@ -14,6 +14,7 @@ import io.queuestarter.internal.engine.copies.Destination;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.queue.Queue;
 
@@ -222,8 +223,12 @@ final class HeldKey {
 	 */
 	private boolean isOver(Delivery first, long patienceNanos, long nowNanos) {
 		if (first.state() == DeliveryState.IN_FLIGHT) {
-			return this.imminent > 0 && (first.hasFailed() || hasGivenUp())
-					&& nowNanos - this.firstNanos >= patienceNanos;
+			// A record that has not failed may have waited for a slot, which is not its
+			// fault.
+			Attempt call = first.attempt();
+			boolean isSuspected = first.hasFailed()
+					|| (hasGivenUp() && call != null && call.elapsedNanos(nowNanos) >= patienceNanos);
+			return this.imminent > 0 && isSuspected && nowNanos - this.firstNanos >= patienceNanos;
 		}
 		if (!first.hasFailed()) {
 			// It can still run if its pause ends, or if the call before it returns.
