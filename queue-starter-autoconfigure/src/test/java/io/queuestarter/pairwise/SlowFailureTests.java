@@ -44,6 +44,25 @@ class SlowFailureTests {
 		assertThat(poison).allMatch((trip) -> trip.deadLettered - trip.sent < 20 * failing + 15_000);
 	}
 
+	@Test
+	void oneLongCallGivesLaterFailuresNoFurtherAttempts() {
+		World world = new Setup().with("dispatch.max-in-flight", 7).start();
+		world.send(1, (trip, number) -> {
+			trip.millis = Shop.MINUTE;
+			trip.extendsTimeout = true;
+		});
+		world.finish(2 * Shop.MINUTE);
+		succeed(world, 5, 100);
+
+		List<Trip> poison = world.send(20, (trip, number) -> {
+			trip.millis = 1_000;
+			trip.isPoison = true;
+		});
+		world.finish(10 * Shop.MINUTE);
+
+		assertThat(poison).allMatch((trip) -> trip.starts.size() == 10);
+	}
+
 	/** Calls took 100 ms before. The records arrive at once, or a little too quickly. */
 	@ParameterizedTest
 	@Cases(value = { "1, 3000, 1000", "1, 1600, 1000", "1, 500, 22", "4, 500, 1000" },

@@ -86,8 +86,9 @@ final class OverloadDetector {
 		// No later task was quicker, so the service is slow or hangs. Only slow
 		// successes before the timeouts show an overload.
 		if (!isOvertaken) {
-			return (wasClose && this.consecutiveTimeouts >= OVERLOAD_TIMEOUTS) ? TimeoutCause.OVERLOAD
-					: TimeoutCause.SERVICE;
+			boolean isOverload = this.consecutiveTimeouts >= OVERLOAD_TIMEOUTS
+					&& this.successes.hadSameTimeoutAndWasClose(startedNanos, nowNanos);
+			return isOverload ? TimeoutCause.OVERLOAD : TimeoutCause.SERVICE;
 		}
 		// A quicker remote call suggests that the task is the cause. But that call may
 		// have gone to another service, so it is disregarded if a success was close to

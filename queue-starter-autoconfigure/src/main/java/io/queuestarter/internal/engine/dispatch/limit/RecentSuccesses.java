@@ -107,8 +107,11 @@ final class RecentSuccesses {
 
 	/** Duration of the slowest success that is remembered, or 0. */
 	long slowestNanos(long nowNanos) {
-		Success slow = this.slowest;
-		return (slow != null && nowNanos - slow.endNanos <= RETENTION_FACTOR * slow.nanos) ? slow.nanos : 0;
+		return nanosIfRemembered(this.slowest, nowNanos);
+	}
+
+	private static long nanosIfRemembered(@Nullable Success success, long nowNanos) {
+		return (success != null && nowNanos - success.endNanos <= RETENTION_FACTOR * success.nanos) ? success.nanos : 0;
 	}
 
 	long quickestNanos() {
@@ -137,6 +140,17 @@ final class RecentSuccesses {
 	/** Whether a recent success took more than half as long as a task that timed out. */
 	boolean wasCloseToTimeout(long startedNanos, long nowNanos) {
 		return slowestNanos(nowNanos) > (nowNanos - startedNanos) / 2;
+	}
+
+	/**
+	 * Like {@link #wasCloseToTimeout}, but a success that took over twice as long as the
+	 * task does not count, because it had another timeout. It may hide a success that was
+	 * close, so the newest remote call stands in for it.
+	 */
+	boolean hadSameTimeoutAndWasClose(long startedNanos, long nowNanos) {
+		long nanos = nowNanos - startedNanos;
+		long slowNanos = slowestNanos(nowNanos);
+		return ((slowNanos / 2 > nanos) ? nanosIfRemembered(this.newestRemoteCall, nowNanos) : slowNanos) > nanos / 2;
 	}
 
 	/**
