@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class AdaptiveLimit {
 
-	/** Number of windows in which no higher limit is tried after timeouts. */
+	/**
+	 * After timeouts, no higher limit is tried for this many windows of the length that
+	 * the tasks need. The real windows can be three times as long.
+	 */
 	private static final int COOLDOWN_WINDOWS = 10;
 
 	/** The high limit divided by the low limit. */
@@ -40,6 +43,12 @@ final class AdaptiveLimit {
 	 * With fewer tasks in a window, the measurement is noisy, so the limit moves less.
 	 */
 	private static final double ENOUGH_TASKS = 100;
+
+	/** Fewer tasks may take equally long by chance. */
+	private static final int MIN_EQUAL_TASKS = 4;
+
+	/** Up to this relative standard error, a mean duration counts as exact. */
+	private static final double EXACT_ERROR = 0.01;
 
 	private static final long MIN_WINDOW_MILLIS = 1000;
 
@@ -66,7 +75,10 @@ final class AdaptiveLimit {
 
 	private long steppedDownNanos;
 
-	private int cooldownWindows;
+	private boolean isCoolingDown;
+
+	/** The shortest window in which a limit shows its effect. */
+	private double neededWindowNanos = MIN_WINDOW_MILLIS * NANOS_PER_MILLI;
 
 	private long windowMillis = MIN_WINDOW_MILLIS;
 
@@ -88,6 +100,8 @@ final class AdaptiveLimit {
 	private double lowRate;
 
 	private int lowLimit;
+
+	private boolean wasLowRateExact;
 
 	AdaptiveLimit(int maxLimit) {
 		this.maxLimit = maxLimit;
@@ -144,10 +158,10 @@ final class AdaptiveLimit {
 	 */
 	void stepDownAfterTimeout(int overloadLimit, long startedNanos, long nowNanos) {
 		if (overloadLimit <= this.limit - Math.max(2, this.limit / 10)
-				&& (this.cooldownWindows == 0 || startedNanos - this.steppedDownNanos > 0)) {
+				&& (!this.isCoolingDown || startedNanos - this.steppedDownNanos > 0)) {
 			lower((int) Math.max(1, this.limit / STEP));
 			this.steppedDownNanos = nowNanos;
-			this.cooldownWindows = COOLDOWN_WINDOWS;
+			this.isCoolingDown = true;
 		}
 	}
 
@@ -174,11 +188,9 @@ final class AdaptiveLimit {
 			endWindow(nowNanos - this.startNanos, overloadLimit);
 			this.window = clockMillis / this.windowMillis;
 			beginMeasurement(nowNanos, hasBacklog);
-			if (this.cooldownWindows > 0) {
-				this.cooldownWindows--;
-			}
+			this.isCoolingDown &= nowNanos - this.steppedDownNanos < COOLDOWN_WINDOWS * this.neededWindowNanos;
 			// Without a backlog, the limit has no effect and stays as it is.
-			else if (hasBacklog) {
+			if (hasBacklog && !this.isCoolingDown) {
 				this.limit = isHigh() ? high() : low();
 			}
 		}
@@ -243,6 +255,7 @@ final class AdaptiveLimit {
 		else if (!isHigh()) {
 			this.lowRate = rate(nanos);
 			this.lowLimit = this.limit;
+			this.wasLowRateExact = isRateExact();
 		}
 		else {
 			if (before > 0 && this.limit > this.lowLimit) {
@@ -260,13 +273,20 @@ final class AdaptiveLimit {
 		return this.hasQuickTasks ? (double) this.ended.count() / nanos : this.limit / this.startedAndEnded.meanNanos();
 	}
 
+	/** A few slow tasks are enough to measure a rate if their durations hardly vary. */
+	private boolean isRateExact() {
+		return !this.hasQuickTasks && this.startedAndEnded.count() >= MIN_EQUAL_TASKS
+				&& this.startedAndEnded.relativeError() <= EXACT_ERROR;
+	}
+
 	/**
 	 * Moves both limits, at most by the factor 2.
 	 * @param logLimitRatio by how much the high limit is higher, as a logarithm
 	 * @param logRateRatio by how much its rate was higher, as a logarithm
 	 */
 	private void moveLimits(double logLimitRatio, double logRateRatio) {
-		double trust = Math.min(1, Math.sqrt(this.startedAndEnded.count() / ENOUGH_TASKS));
+		double trust = (this.wasLowRateExact && isRateExact()) ? 1
+				: Math.min(1, Math.sqrt(this.startedAndEnded.count() / ENOUGH_TASKS));
 		double change = GAIN * trust * (logRateRatio - logLimitRatio * LIMIT_PENALTY * Math.log(this.exactLimit));
 		double factor = Math.max(0.5, Math.min(2, Math.exp(change)));
 		this.exactLimit = Math.max(1, Math.min(this.maxLimit, this.exactLimit * factor));
@@ -283,8 +303,9 @@ final class AdaptiveLimit {
 		// time, so that a single one does not stop the search for minutes.
 		double slowNanos = Math.min(this.ended.weightedNanos(), this.windowMillis * NANOS_PER_MILLI);
 		double taskNanos = Math.max(this.ended.meanNanos(), slowNanos);
+		this.neededWindowNanos = Math.max(MIN_WINDOW_MILLIS * NANOS_PER_MILLI, 3 * taskNanos);
 		this.windowMillis = MIN_WINDOW_MILLIS;
-		while (this.windowMillis * NANOS_PER_MILLI < 3 * taskNanos && this.windowMillis < MAX_WINDOW_MILLIS) {
+		while (this.windowMillis * NANOS_PER_MILLI < this.neededWindowNanos && this.windowMillis < MAX_WINDOW_MILLIS) {
 			this.windowMillis *= 3;
 		}
 	}

@@ -64,6 +64,39 @@ class AdaptiveLimitTests {
 		assertThat(search.limit()).isBetween(workers / 2, 2 * workers);
 	}
 
+	/** Tasks of just over a second have windows of nine seconds. */
+	@Test
+	void searchContinuesThirtyTasksAfterTimeouts() {
+		AdaptiveLimit search = new AdaptiveLimit(8);
+		long task = TimeUnit.MILLISECONDS.toNanos(1_001);
+		search.stepDownAfterTimeout(1, 0, 0);
+		int lowered = search.limit();
+		int second = 0;
+		while (search.limit() == lowered && second < 120) {
+			long now = TimeUnit.SECONDS.toNanos(++second);
+			search.succeeded(now - task, now);
+			search.update(1_000L * second, now, true, 8);
+		}
+
+		assertThat(search.limit()).isGreaterThan(lowered);
+		assertThat(second).isBetween(30, 48);
+	}
+
+	@Test
+	void lowLimitRisesQuicklyIfSlowTasksTakeEquallyLong() {
+		AdaptiveLimit search = new AdaptiveLimit(8);
+		search.lower(2);
+		for (int second = 1; second <= 30; second++) {
+			long now = TimeUnit.SECONDS.toNanos(second);
+			for (int task = 0; task < search.limit(); task++) {
+				search.succeeded(now - TimeUnit.SECONDS.toNanos(1), now);
+			}
+			search.update(1_000L * second, now, true, 8);
+		}
+
+		assertThat(search.limit()).isBetween(7, 8);
+	}
+
 	@Test
 	void staysWithoutABacklog() {
 		AdaptiveLimit search = new AdaptiveLimit(MOST);
