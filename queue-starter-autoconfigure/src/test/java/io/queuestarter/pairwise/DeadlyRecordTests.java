@@ -328,6 +328,31 @@ class DeadlyRecordTests {
 	}
 
 	@Test
+	void suspectOfAnOrderedQueueRunsAloneAlthoughItsSidePartitionMustBeReadFirst() {
+		World world = start(new Setup().with("ordering", "key"));
+		Trip scheduled = world.send(1, (trip, number) -> trip.due = world.millis() + 2_500).get(0);
+		world.run(2_000);
+		world.leave(world.instances.get(0));
+		Trip suspect = world.send(1, (trip, number) -> {
+			trip.key = "k";
+			trip.millis = 2_000;
+		}).get(0);
+		CrashMark mark = new CrashMark(CrashMark.Step.ALONE, 4, suspect.offset);
+		world.kafka.commits.put(suspect.source(),
+				new OffsetAndMetadata(suspect.offset,
+						new AckedSetCodec()
+							.encode(suspect.offset, new AckedSet(OffsetRanges.EMPTY, suspect.offset + 1),
+									PartitionStamp.NONE, mark, CopyMark.NONE)
+							.text()));
+
+		world.join();
+		world.finish(MINUTE);
+
+		assertThat(suspect.starts.get(0) - suspect.sent).isLessThan(2_000);
+		assertThat(scheduled.starts.get(0)).isGreaterThanOrEqualTo(suspect.succeeded);
+	}
+
+	@Test
 	void operatorEndsASearch() {
 		World world = killed(new Setup(), 2, 3_000);
 		world.run(1_000);

@@ -177,6 +177,14 @@ final class MarkedRunPhase extends CrashSearchPhase {
 	 */
 	private void admit(long nowNanos) {
 		boolean isMarked = this.state.compareTo(State.MARKED) >= 0;
+		// The suspect for which this partition waits may in turn wait until it is read.
+		// So its records enter, but do not start.
+		if (this.state == State.MARKING && this.host.suspectLock().isExclusiveRequested()
+				&& this.partition.isAwaitedBySource()) {
+			this.suspects.suspect((offset) -> true);
+			this.partition.limitIntake(Long.MAX_VALUE);
+			return;
+		}
 		if (!isMarked || !isRepeat()) {
 			this.isHeld = !isMarked;
 			this.partition.limitIntake(isMarked ? Long.MAX_VALUE : 0);

@@ -54,6 +54,12 @@ public interface SearchedPartition {
 	 */
 	boolean isCaughtUp();
 
+	/**
+	 * Whether this is a side partition, and no record of its source partition starts
+	 * until it has been read.
+	 */
+	boolean isAwaitedBySource();
+
 	/** Whether the last acknowledged commit contains this mark. */
 	boolean isStored(CrashMark mark);
 

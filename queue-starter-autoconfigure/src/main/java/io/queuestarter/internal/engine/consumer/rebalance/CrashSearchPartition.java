@@ -1,5 +1,7 @@
 package io.queuestarter.internal.engine.consumer.rebalance;
 
+import org.apache.kafka.common.TopicPartition;
+
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.consumer.client.Positions;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
@@ -7,6 +9,7 @@ import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
 import io.queuestarter.internal.engine.consumer.intake.RangeReader;
 import io.queuestarter.internal.engine.crash.SearchedPartition;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
+import io.queuestarter.internal.engine.delivery.range.AwaitedLetters;
 import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 import io.queuestarter.internal.engine.ledger.CrashMark;
 
@@ -58,6 +61,15 @@ record CrashSearchPartition(OwnedPartition partition, Intake intake, Positions p
 	public boolean isCaughtUp() {
 		return !ranges().isSplit() && ranges().backlogs().isEmpty() && ranges().last().outstanding() == 0
 				&& this.partition.reader().nextPending() == null && this.positions.isAtEnd(this.partition.id());
+	}
+
+	@Override
+	public boolean isAwaitedBySource() {
+		TopicRole role = this.partition.role();
+		OwnedPartition source = (role.kind() == TopicRole.Kind.SIDE)
+				? this.intake.partition(new TopicPartition(role.source(), id().partition())) : null;
+		AwaitedLetters letters = (source != null) ? source.ranges().awaitedLetters() : null;
+		return letters != null && letters.isWaiting();
 	}
 
 	@Override

@@ -61,7 +61,8 @@ public final class AwaitedLetters implements RecordHolder {
 		return false;
 	}
 
-	private boolean isWaiting() {
+	/** Whether the records are held back now. */
+	public boolean isWaiting() {
 		return this.readAfterPauses != this.endedPauses.getAsInt() && this.readsSideTopic.getAsBoolean();
 	}
 
