@@ -159,6 +159,28 @@ class ClockTests {
 		assertThat(owner.summary().deadLetters()).isOne();
 	}
 
+	/** At the takeover, the first copy's timestamp is in the past, or in the future. */
+	@ParameterizedTest
+	@ValueSource(longs = { 20_000, 5 * MINUTE })
+	void copyFromAClockThatWasAheadDelaysNoOtherRecordAfterATakeover(long ahead) {
+		World world = started(new Setup());
+		world.faults.setClock(world.instances.get(0), ahead);
+		Trip first = world.send(1, (trip, number) -> trip.due = world.millis() + ahead + 2 * MINUTE).get(0);
+		world.run(1_000);
+		world.leave(world.instances.get(0));
+		world.join();
+		Trip second = world.send(1, (trip, number) -> trip.due = world.millis() + 45_000).get(0);
+		world.run(30_000);
+
+		world.leave(world.instances.get(0));
+		world.join();
+		world.finish(10 * MINUTE);
+
+		assertThat(List.of(first, second))
+			.allSatisfy((trip) -> assertThat(trip.starts.get(0) - trip.due).isBetween(0L, 1_000L));
+		assertThat(world.kafka.records(World.SIDE + "-scheduled")).hasSizeLessThan(20);
+	}
+
 	@Test
 	void scheduledRecordIsNotCopiedInALoopIfTheBrokerSetsTheTimestamps() {
 		World world = started(new Setup().withReports());

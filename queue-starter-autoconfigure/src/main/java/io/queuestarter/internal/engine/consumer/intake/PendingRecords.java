@@ -36,6 +36,9 @@ public final class PendingRecords {
 
 	private static final int MAX_LOG_ENDS = 64;
 
+	/** By this much, the timestamps of hosts with right clocks may be out of order. */
+	private static final long DISORDER_MILLIS = 1_000;
+
 	private final ArrayDeque<ConsumerRecord<byte[], byte[]>> records = new ArrayDeque<>();
 
 	private long bytes;
@@ -64,6 +67,14 @@ public final class PendingRecords {
 	/** When each end of the log was first seen; only for a delayed topic. */
 	private final NavigableMap<Long, Poll> logEnds = new TreeMap<>();
 
+	/**
+	 * The first of these ends. A former owner may have waited for the records before it.
+	 */
+	private Map.@Nullable Entry<Long, Poll> firstLogEnd;
+
+	/** The last record whose timestamp was compared with those behind it, and fits. */
+	private long plausibleOffset = -1;
+
 	void add(List<ConsumerRecord<byte[], byte[]>> added, TimeSource time) {
 		this.lastPoll = new Poll(time.now().toEpochMilli(), time.nanoTime(), time.skew().toMillis());
 		this.firstDropped = null;
@@ -90,6 +101,30 @@ public final class PendingRecords {
 			}
 			this.logEnds.put(end, this.lastPoll);
 		}
+		if (this.firstLogEnd == null) {
+			this.firstLogEnd = Map.entry(end, this.lastPoll);
+		}
+	}
+
+	/**
+	 * Whether it is unknown how long the next record has waited for a former owner. That
+	 * is so if its timestamp is later than this owner's first poll, or than that of a
+	 * record behind it, because the clock of its writer was ahead.
+	 */
+	boolean hasUnknownWait() {
+		ConsumerRecord<byte[], byte[]> next = next();
+		Map.Entry<Long, Poll> inherited = this.firstLogEnd;
+		if (next == null || inherited == null || next.offset() >= inherited.getKey()
+				|| next.offset() == this.plausibleOffset) {
+			return false;
+		}
+		long written = next.timestamp() - DISORDER_MILLIS;
+		if (written > inherited.getValue().millis()
+				|| this.records.stream().anyMatch((later) -> later.timestamp() < written)) {
+			return true;
+		}
+		this.plausibleOffset = next.offset();
+		return false;
 	}
 
 	boolean isEmpty() {

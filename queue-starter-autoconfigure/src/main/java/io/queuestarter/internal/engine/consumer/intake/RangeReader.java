@@ -141,6 +141,11 @@ public final class RangeReader {
 	/** Time until the next record of a delayed topic may run, or 0. */
 	public long nanosUntilDue(TimeSource time) {
 		long nanos = this.pending.nanosUntilDue(this.range.role().delay(), time);
+		// A second wait would make the records behind it late. So the copy moves on to
+		// the partition that fits its remaining time.
+		if (nanos > 0 && this.range.role().isSchedule() && this.pending.hasUnknownWait()) {
+			return 0;
+		}
 		// If an operator has acted on a copy, no earlier one waits here. Scheduled
 		// records would hold it up, so they are written to the schedule topic again.
 		return (nanos > 0 && this.range.ranges().isHurried(Objects.requireNonNull(nextPending()))) ? 0 : nanos;
