@@ -111,10 +111,10 @@ final class Accounts {
 
 	/**
 	 * Row "a handover of slow calls fails": the new owner moves a record whose call
-	 * continues on the former one.
+	 * continues on the former one: maintainers/engine.md, "Handovers".
 	 */
 	void moved(Trip trip) {
-		if (this.rules.runsOnFormerOwner(trip)) {
+		if (this.rules.runsLongOnFormerOwner(trip)) {
 			trip.causesToRepeat++;
 		}
 	}

@@ -217,6 +217,7 @@ final class AttemptRules {
 	}
 
 	private void addToRows(Handler.Run run, Kind kind) {
+		run.trip().failingSince = Math.min(run.trip().failingSince, run.started());
 		long giveUpMillis = retry(run.trip()).giveUpAfter().toMillis();
 		Set<Trip> ofLane = this.failedInLane.computeIfAbsent(List.of(run.instance(), run.trip().lane),
 				(absent) -> new HashSet<>());

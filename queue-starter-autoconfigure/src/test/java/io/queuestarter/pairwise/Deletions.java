@@ -36,8 +36,8 @@ final class Deletions {
 				&& world.operator.inForce().findAny().isEmpty();
 		long limit = world.millis() - REACTION_MILLIS;
 		for (Trip trip : (isCalm && calmSince < limit) ? world.trips : List.<Trip>of()) {
-			if (trip.isPoison && !trip.isFinished() && trip.lastCopy == null && !trip.starts.isEmpty()
-					&& trip.starts.get(0) < limit && !world.rules.isInLongCall(trip, REACTION_MILLIS)
+			if (trip.isPoison && !trip.isFinished() && trip.lastCopy == null && trip.failingSince < limit
+					&& !world.rules.isInLongFirstCall(trip, REACTION_MILLIS)
 					&& world.rules.lane(trip).properties().isOrdered()) {
 				world.rules.require(trip.offset >= endOfShare(world, trip.source(), 1),
 						"Holding loses nothing: Kafka may delete %s", trip);
@@ -83,7 +83,7 @@ final class Deletions {
 	private static boolean holdsOlderScheduledRecord(World world, Trip trip) {
 		long end = endOfShare(world, trip.source(), 0.5);
 		return world.trips.stream()
-			.anyMatch((older) -> older.due > 0 && older.offset < end && !older.isFinished()
+			.anyMatch((older) -> older.due > 0 && older.lastCopy == null && older.offset < end && !older.isFinished()
 					&& world.rules.orderKey(trip).equals(world.rules.orderKey(older)));
 	}
 

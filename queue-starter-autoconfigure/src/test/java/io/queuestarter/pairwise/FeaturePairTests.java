@@ -41,6 +41,67 @@ class FeaturePairTests {
 	private static final long MINUTE = 60_000;
 
 	@Test
+	void letterOfARunningRecordDoesNotRepeatTheRestOfItsBatch() {
+		World world = new Setup().withBatches(4).with("ordering", "key").start();
+		List<Trip> batch = world.send(2, (trip, number) -> {
+			trip.key = "k";
+			trip.millis = 20_000;
+		});
+		world.run(3_000);
+		assertThat(batch).allMatch((trip) -> trip.starts.size() == 1);
+
+		world.operator.command(Command.Action.DEAD_LETTER, batch.get(0));
+		world.finish(Shop.MINUTE);
+
+		assertThat(batch.get(0).letter).isNotNull();
+		assertThat(batch.get(1).starts).hasSize(1);
+	}
+
+	@Test
+	void scheduledRecordWaitsForAnEarlierOneWhoseTenantIsAtItsLimit() {
+		World world = new Setup().with("ordering", "key")
+			.with("dispatch.tenant-header", "tenant")
+			.with("dispatch.tenant-max-in-flight", 1)
+			.start();
+		List<Trip> scheduled = world.send(2, (trip, number) -> {
+			trip.key = "k";
+			trip.tenant = (number == 0) ? "idle" : "a";
+			trip.due = (number == 0) ? 6_000 : 5_000;
+		});
+		world.send(20, (trip, number) -> {
+			trip.key = "k" + number;
+			trip.due = 4_000;
+			trip.millis = 1_000;
+		});
+
+		world.finish(Shop.MINUTE);
+
+		assertThat(world.started).containsSubsequence(scheduled.get(1), scheduled.get(0));
+		assertThat(scheduled.get(0).starts.get(0)).isGreaterThan(15_000);
+	}
+
+	/** maintainers/tenants.md, "When quick records still wait". */
+	@Test
+	void laneInASmallGapWaitsOnlyUntilTheRateOfAnotherLaneLetsItBeRead() {
+		World world = new Setup().withLanes()
+			.with("dispatch.rate.records", 20)
+			.with("lanes.named.test.dispatch.rate.records", 30)
+			.with("ledger.capacity", 100)
+			.with("fresh-first.after", "1s")
+			.on(0, 1)
+			.start();
+		List<Trip> trips = world.send(500, (trip, number) -> {
+			trip.age = Shop.MINUTE;
+			trip.lane = (number == 400) ? "test" : "default";
+		});
+
+		world.join();
+		world.finish(Shop.MINUTE);
+
+		assertThat(world.started.indexOf(trips.get(400))).isLessThan(400);
+	}
+
+	@Test
 	void scheduledRecordChangesNoShareOfPartitions() {
 		World world = new Setup().on(2, 4).start();
 		world.run(1_000);

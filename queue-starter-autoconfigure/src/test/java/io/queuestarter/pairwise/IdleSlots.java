@@ -2,24 +2,27 @@ package io.queuestarter.pairwise;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.Ordering;
 import io.queuestarter.internal.base.names.WrittenRate;
 import io.queuestarter.internal.control.commands.LiveSetting;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.WaitReason;
-import io.queuestarter.internal.engine.delivery.headers.Schedule;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.RangeMemory;
 import io.queuestarter.setting.QueueProperties;
 
@@ -220,28 +223,46 @@ final class IdleSlots {
 		secondCopies().forEach((trip) -> blocked.add(this.rules.orderKey(trip)));
 		// concepts/failures.md, "Stuck handlers".
 		this.rules.calls.late().forEach((run) -> blocked.add(this.rules.orderKey(run.trip())));
-		// recipes/reminder.md: a scheduled record waits for those that were due before
-		// it.
-		Set<List<Object>> withUnscheduled = open.stream()
-			.filter((trip) -> trip.due == 0)
-			.map(this.rules::orderKey)
-			.collect(Collectors.toCollection(HashSet::new));
 		blocked.remove(null);
 		blocked.forEach((key) -> this.lastBlocked.put(key, this.world.millis()));
 		List<Trip> runnable = new ArrayList<>();
+		Map<List<Object>, List<Trip>> byKey = new LinkedHashMap<>();
 		for (Trip trip : open) {
 			List<Object> key = this.rules.orderKey(trip);
-			boolean isNext = trip.starts.isEmpty()
-					&& this.rules.dueOnAllClocks(trip) + ARRIVAL_MILLIS < this.world.millis()
-					&& (key == null || ((trip.due == 0 || !withUnscheduled.contains(key)) && blocked.add(key)));
-			isNext |= key == null && isRetryDue(trip);
-			// A letter that was too old has never started either, until its merge.
-			if (isNext && !trip.isMerged && !isTooOld(trip) && !this.world.operator.hasPaused(trip)
-					&& !isServiceDown(trip) && !isTenantAtItsLimit(trip, slots)) {
+			boolean isNew = trip.starts.isEmpty()
+					&& this.rules.dueOnAllClocks(trip) + ARRIVAL_MILLIS < this.world.millis();
+			if (key == null && (isNew || isRetryDue(trip)) && mayStart(trip, slots)) {
 				runnable.add(trip);
 			}
+			else if (key != null && isNew && !blocked.contains(key)) {
+				byKey.computeIfAbsent(key, (absent) -> new ArrayList<>()).add(trip);
+			}
 		}
+		byKey.values()
+			.stream()
+			.map(IdleSlots::mayBeNext)
+			.filter((next) -> next.stream().allMatch((trip) -> mayStart(trip, slots)))
+			.forEach((next) -> runnable.add(next.get(0)));
 		return runnable;
+	}
+
+	/**
+	 * Of the scheduled records of a key, the due time decides: recipes/reminder.md.
+	 * Between the first of them and the first other record, it depends on which has
+	 * arrived first.
+	 */
+	private static List<Trip> mayBeNext(List<Trip> ofKey) {
+		Optional<Trip> plain = ofKey.stream().filter((trip) -> trip.due == 0).findFirst();
+		Optional<Trip> scheduled = ofKey.stream()
+			.filter((trip) -> trip.due > 0)
+			.min(Comparator.comparingLong((Trip trip) -> trip.due).thenComparingLong((trip) -> trip.offset));
+		return Stream.concat(plain.stream(), scheduled.stream()).toList();
+	}
+
+	/** A letter that was too old has never started either, until its merge. */
+	private boolean mayStart(Trip trip, Map<List<Object>, Long> slots) {
+		return !trip.isMerged && !isTooOld(trip) && !this.world.operator.hasPaused(trip) && !isServiceDown(trip)
+				&& !isTenantAtItsLimit(trip, slots);
 	}
 
 	/**
@@ -317,6 +338,9 @@ final class IdleSlots {
 		if (this.rules.isCramped() && isBehindLaneThatUsesTheRate(trip)) {
 			return "shared rate in a small window";
 		}
+		if (this.rules.isCramped() && isBehindAnotherRateInAGap(trip)) {
+			return "other lane's rate in a small gap";
+		}
 		return isBehindFullSidePartition(trip) ? "full side partition" : null;
 	}
 
@@ -333,9 +357,6 @@ final class IdleSlots {
 		if (searched.computeIfAbsent(trip.source(),
 				(partition) -> this.searches.delay(trip, owner(trip), IDLE_MILLIS))) {
 			return "crash search";
-		}
-		if (isBehindCopyFromTheFuture(trip)) {
-			return "clock ahead";
 		}
 		return (trip.due > 0 && isScheduledInBusyInstance(trip)) ? "scheduled copy" : null;
 	}
@@ -460,6 +481,26 @@ final class IdleSlots {
 					&& this.rules.lane(older).rateOwner().equals(this.rules.lane(trip).rateOwner()));
 	}
 
+	/**
+	 * The record is not read yet, and records of another lane wait for their rate in its
+	 * gap of fresh-first, from which nothing moves: maintainers/tenants.md, "When quick
+	 * records still wait".
+	 */
+	private boolean isBehindAnotherRateInAGap(Trip trip) {
+		List<Delivery> inGap = new ArrayList<>();
+		owner(trip).queue.records().forEach((records) -> records.forEach((delivery) -> {
+			PartitionRange range = delivery.range();
+			if (range.isGap() && range.partition().equals(trip.source()) && range.ledger().next() <= trip.offset
+					&& trip.offset < range.end()) {
+				inGap.add(delivery);
+			}
+		}));
+		return inGap.stream()
+			.filter((delivery) -> delivery.waitsFor() == WaitReason.RATE && delivery.record() != null)
+			.map((delivery) -> this.world.tripOf(delivery.record().value()))
+			.anyMatch((older) -> !older.lane.equals(trip.lane) && usesItsRate(older));
+	}
+
 	private long duration(Handler.Run run) {
 		return (run.trip().service != null) ? this.world.settings.properties().timeout().toMillis() : run.trip().millis;
 	}
@@ -472,13 +513,6 @@ final class IdleSlots {
 			.filter((view) -> view.partition().topic().endsWith("-scheduled"))
 			.flatMap((view) -> this.world.kafka.log(view.partition()).stream())
 			.anyMatch((copy) -> copy.value() != null && this.world.tripOf(copy.value()) == trip);
-	}
-
-	/** maintainers/clocks.md: each new owner begins the wait of such a copy again. */
-	private boolean isBehindCopyFromTheFuture(Trip trip) {
-		ConsumerRecord<byte[], byte[]> copy = trip.lastCopy;
-		return this.world.faults.mostAheadMillis > 0 && copy != null && copy.topic().endsWith("-scheduled")
-				&& this.world.millis() < this.faultEnds + Schedule.waitTimeOf(copy.partition()).toMillis();
 	}
 
 	private boolean isBehindFullSidePartition(Trip trip) {

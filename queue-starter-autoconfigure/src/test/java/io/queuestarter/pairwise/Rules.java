@@ -180,14 +180,18 @@ final class Rules {
 		return this.world.millis() < this.regrouped + millis;
 	}
 
-	boolean isInLongCall(Trip trip, long millis) {
+	/** Until its first call fails, nobody can know that a record is bad. */
+	boolean isInLongFirstCall(Trip trip, long millis) {
 		return this.running.stream()
-			.anyMatch((run) -> run.trip() == trip && run.started() < this.world.millis() - millis);
+			.anyMatch((run) -> run.trip() == trip && run.attempt().attempt() == 1
+					&& run.started() < this.world.millis() - millis);
 	}
 
-	boolean runsOnFormerOwner(Trip trip) {
+	/** Whether a call has outlasted its partition, and half of its timeout. */
+	boolean runsLongOnFormerOwner(Trip trip) {
+		long halfOver = this.world.millis() - lane(trip).properties().timeout().toMillis() / 2;
 		return this.running.stream()
-			.anyMatch((run) -> run.trip() == trip && !run.isOver()
+			.anyMatch((run) -> run.trip() == trip && !run.isOver() && run.started() <= halfOver
 					&& run.attempt().delivery().range().ranges().isRevoked());
 	}
 

@@ -407,7 +407,13 @@ final class Scenario {
 
 	private void pause(String target, long millis) {
 		step("%s is paused for %d ms".formatted(target.isEmpty() ? "the queue" : target, millis), (world) -> {
-			world.operator.ifItFits(() -> world.operator.pause(target));
+			if (target.isEmpty()) {
+				// A pause of the whole queue always fits.
+				world.operator.pause(target);
+			}
+			else {
+				world.operator.ifItFits(() -> world.operator.pause(target));
+			}
 			world.later(millis, () -> world.operator.resume(target));
 		});
 	}

@@ -143,6 +143,9 @@ final class Trip {
 	/** Whether an attempt has failed, or was too slow, through the record itself. */
 	boolean hasFailed;
 
+	/** Start of its first call that it has made fail, or that has timed out. */
+	long failingSince = NEVER;
+
 	/** Its first attempt that timed out alone because its service hung, or null. */
 	Handler.Run hungIn;
 

@@ -8,6 +8,7 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
+import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 
 /**
@@ -22,7 +23,7 @@ public record BatchOrder(@Nullable DeliveryOrder order) {
 	/**
 	 * Finds the records that must run again because of an earlier record of their key.
 	 * @param hasFailed whether the record at an index has failed. A record whose attempt
-	 * was cut off runs again, too
+	 * was cut off runs again, too, unless it has been dead-lettered or skipped since
 	 */
 	Set<Attempt> followersOfFailures(List<Attempt> records, IntPredicate hasFailed) {
 		if (this.order == null) {
@@ -36,11 +37,16 @@ public record BatchOrder(@Nullable DeliveryOrder order) {
 			if (failedKeys.contains(key)) {
 				followers.add(attempt);
 			}
-			else if (hasFailed.test(index) || attempt.isCutOff()) {
+			else if (hasFailed.test(index) || (attempt.isCutOff() && !isFinished(attempt))) {
 				failedKeys.add(key);
 			}
 		}
 		return followers;
+	}
+
+	private static boolean isFinished(Attempt attempt) {
+		DeliveryState state = attempt.delivery().state();
+		return state == DeliveryState.SETTLED || state == DeliveryState.COPIED;
 	}
 
 }
