@@ -119,8 +119,9 @@ public final class PendingRecords {
 			return false;
 		}
 		long written = next.timestamp() - DISORDER_MILLIS;
-		if (written > inherited.getValue().millis()
-				|| this.records.stream().anyMatch((later) -> later.timestamp() < written)) {
+		// If this host's clock is behind, the brokers' clock tells what is in the future.
+		long polled = inherited.getValue().millis() - Math.min(0, inherited.getValue().skewMillis());
+		if (written > polled || this.records.stream().anyMatch((later) -> later.timestamp() < written)) {
 			return true;
 		}
 		this.plausibleOffset = next.offset();
