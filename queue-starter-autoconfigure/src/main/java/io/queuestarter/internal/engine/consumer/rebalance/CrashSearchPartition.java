@@ -66,7 +66,7 @@ record CrashSearchPartition(OwnedPartition partition, Intake intake, Positions p
 	@Override
 	public boolean isAwaitedBySource() {
 		TopicRole role = this.partition.role();
-		OwnedPartition source = (role.kind() == TopicRole.Kind.SIDE)
+		OwnedPartition source = (role.holdsWaiting() && !role.isSchedule())
 				? this.intake.partition(new TopicPartition(role.source(), id().partition())) : null;
 		AwaitedLetters letters = (source != null) ? source.ranges().awaitedLetters() : null;
 		return letters != null && letters.isWaiting();
