@@ -106,10 +106,10 @@ final class AttemptRules {
 		if (kind != Kind.OUTAGE && this.rules.coverage.applies(Coverage.Rule.MOST_ATTEMPTS, exemption)) {
 			known.countedFaults++;
 			known.timeoutCounted = (kind == Kind.TIMEOUT) ? now : Trip.NEVER;
-			known.isOverdue |= limits.isTimeAlone() && isPastTime(known, limits);
+			known.isOverdue |= limits.isTimeAlone() && isPastTime(trip, known, limits);
 		}
 		if (kind == Kind.OUTAGE && this.rules.coverage.applies(Coverage.Rule.GIVE_UP, exemption)) {
-			known.isOverdue = ++known.countedOutages >= limits.attemptsInOutage() && isPastTime(known, limits);
+			known.isOverdue = ++known.countedOutages >= limits.attemptsInOutage() && isPastTime(trip, known, limits);
 		}
 	}
 
@@ -125,10 +125,13 @@ final class AttemptRules {
 		}
 	}
 
-	/** The time of an operator's pause does not count. A second covers the steps. */
-	private boolean isPastTime(Failures known, Limits limits) {
-		return this.world.millis() - Math.max(known.countedSince, this.world.operator.lastPaused()) - 1_000 > limits
-			.millis();
+	/**
+	 * The time of an operator's pause, or of a tenant's hold, does not count. A second
+	 * covers the steps.
+	 */
+	private boolean isPastTime(Trip trip, Failures known, Limits limits) {
+		long waited = Math.max(this.world.operator.lastPaused(), this.rules.tenantRate.lastHeld(trip.tenant));
+		return this.world.millis() - Math.max(known.countedSince, waited) - 1_000 > limits.millis();
 	}
 
 	/** start/failures.md, "In an ordered queue". */

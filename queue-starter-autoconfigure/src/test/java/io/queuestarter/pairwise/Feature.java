@@ -15,7 +15,7 @@ enum Feature {
 	SMALL_WINDOW, SMALL_BUFFER, FRESH_FIRST, LONG_DELAYS, PARTIAL_HANGS, KILLS, CUT_OFF, DEPLOYMENT, SLOW_TENANT,
 	TENANT_LIMIT, LATE_COMMANDS, LIVE_LIMITS, REPORTS, BAD_PRODUCER, RETRY_ALL, ATTEMPTS, GIVE_UP, CLOCKS,
 	BROKEN_CONSUMER, SILENT_WRITES, LOST_OFFSETS, PROVIDER_DOWN, MAX_AGE, SLOW_DECODING, PARTLY_FAILED_BATCHES,
-	DEFERRED_KEYS;
+	DEFERRED_KEYS, TENANT_RATE;
 
 	/**
 	 * Features with which the rules of progress and of fair slots judge most occasions.
@@ -60,6 +60,7 @@ enum Feature {
 			case PRIORITY -> setup.withPriorities();
 			case RATE -> setup.with("dispatch.rate.records", variant ? 24 : 100);
 			case TENANTS -> setup.with("dispatch.tenant-header", "tenant");
+			case TENANT_RATE -> TENANTS.configure(setup, random).with("dispatch.tenant-rate", variant ? "600/m" : "40");
 			case ADAPTIVE -> setup.with("dispatch.adaptive.enabled", true);
 			case SMALL_WINDOW -> setup.with("ledger.capacity", variant ? 20 : 100);
 			case SMALL_BUFFER ->

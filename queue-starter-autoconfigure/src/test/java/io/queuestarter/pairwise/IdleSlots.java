@@ -141,7 +141,8 @@ final class IdleSlots {
 			if (seen.contains(place)) {
 				continue;
 			}
-			String excuse = wasRefused(trip, slots) ? "refused tenant" : exemptionOfRecord(trip, searched);
+			String excuse = wasRefused(trip, slots) ? "refused tenant"
+					: this.rules.tenantRate.isUsedUp(trip) ? "rate of the tenant" : exemptionOfRecord(trip, searched);
 			if (excuse != null) {
 				noProgress = (noProgress != null) ? excuse : null;
 				noFullUse = (noFullUse != null) ? excuse : null;
@@ -401,7 +402,8 @@ final class IdleSlots {
 
 	private boolean mayHaveLentItsRate(Trip trip) {
 		return this.world.hasReports && this.world.instances.size() > 1
-				&& this.rules.lane(trip).properties().dispatch().rate().records() != null;
+				&& (this.rules.lane(trip).properties().dispatch().rate().records() != null
+						|| this.rules.tenantRate.applies());
 	}
 
 	/**

@@ -57,6 +57,8 @@ final class Rules {
 
 	final NewestWins newestWins;
 
+	final TenantRateRule tenantRate;
+
 	final RunningCalls calls = new RunningCalls(this);
 
 	final Coverage coverage = new Coverage();
@@ -92,6 +94,7 @@ final class Rules {
 		this.attempts = new AttemptRules(world, this);
 		this.slots = new IdleSlots(world, this);
 		this.newestWins = new NewestWins(world, this);
+		this.tenantRate = new TenantRateRule(world, this);
 	}
 
 	void regrouped() {
@@ -131,6 +134,7 @@ final class Rules {
 	void deployed(QueueSettings before) {
 		this.deployed = this.world.millis();
 		this.starts.clear();
+		this.tenantRate.deployed();
 		if (!before.lanes().served().keySet().equals(this.world.settings.lanes().served().keySet())) {
 			this.newestWins.lanesChanged();
 		}
@@ -228,6 +232,7 @@ final class Rules {
 					|| !isTooOld(trip, -this.world.step - this.world.faults.clockErrorMillis()), "Too old: %s starts",
 					trip);
 			requireRate(trip);
+			this.tenantRate.started(run);
 			require(run.instance().member.isMember(), "Owner: %s starts outside of the group", trip);
 
 			if (orderKey(trip) != null) {
@@ -453,7 +458,7 @@ final class Rules {
 					this.world.operator.hasPaused(trip) || this.world.millis() < this.disturbed + RECOVERY_MILLIS;
 				case SCHEDULE -> trip.due > 0;
 				case KEY, CALL -> orderKey(trip) != null;
-				case RATE -> lane(trip).properties().dispatch().rate().applies()
+				case RATE -> lane(trip).properties().dispatch().rate().applies() || this.tenantRate.applies()
 						|| this.world.operator.liveValue(LiveSetting.RATE) != null
 						|| this.world.millis() < this.disturbed;
 				case TENANT -> lane(trip).properties().dispatch().tenantMaxInFlight() != null
