@@ -137,6 +137,7 @@ public abstract class BacklogInLog implements BacklogStrategy.Backlog {
 		this.range.ledger().appendSettled(offset);
 		this.cursor = isNext ? offset : this.cursor;
 		this.last = offset;
+		show();
 		return isNext;
 	}
 
@@ -144,6 +145,7 @@ public abstract class BacklogInLog implements BacklogStrategy.Backlog {
 	void taken(long offset) {
 		this.cursor = offset + 1;
 		this.inLog = Math.max(0, this.inLog - 1);
+		show();
 	}
 
 	/** Notes that a record beyond the cursor has come into memory. */
@@ -156,6 +158,17 @@ public abstract class BacklogInLog implements BacklogStrategy.Backlog {
 		this.cursor = Math.min(this.cursor, offset);
 		this.last = Math.max(this.last, offset);
 		this.inLog++;
+		show();
+	}
+
+	/** Number of records that were read again, and are not dispatched yet. */
+	int readAhead() {
+		return 0;
+	}
+
+	/** Publishes the count after each change, because a snapshot may come at any time. */
+	void show() {
+		this.shownInLog = this.inLog + readAhead();
 	}
 
 	/** Notes that the log has no further record of it before an offset. */
@@ -202,9 +215,8 @@ public abstract class BacklogInLog implements BacklogStrategy.Backlog {
 	 * Ends an advance.
 	 * @param lowestInMemory the lowest unfinished offset in memory, or a very high one
 	 * @param ended number of records that have finished since the last call
-	 * @param readAhead number of records that were read again, but are not dispatched
 	 */
-	void advanced(long lowestInMemory, int ended, int readAhead) {
+	void advanced(long lowestInMemory, int ended) {
 		if (isReadToEnd()) {
 			if (this.losses != null && this.inDoubt > 0) {
 				this.losses.recounted(this.range.partition(), Math.min(this.inLog, this.inDoubt), this.inDoubt);
@@ -214,7 +226,7 @@ public abstract class BacklogInLog implements BacklogStrategy.Backlog {
 			this.inLog = 0;
 		}
 		this.from = Math.min(lowestInMemory, this.cursor);
-		this.shownInLog = this.inLog + readAhead;
+		show();
 		this.shownEnd = Math.max(this.range.ledger().next(), this.inheritedEnd);
 		this.finished = finished() + ended;
 	}

@@ -121,7 +121,7 @@ public final class DeferredBacklog extends BacklogInLog {
 		if (isReadToEnd()) {
 			this.awaited.dispatchAll();
 		}
-		advanced((first != null) ? first.offset() : Long.MAX_VALUE, ended, 0);
+		advanced((first != null) ? first.offset() : Long.MAX_VALUE, ended);
 	}
 
 	@Override

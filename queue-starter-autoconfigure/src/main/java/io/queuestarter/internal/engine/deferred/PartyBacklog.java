@@ -162,6 +162,12 @@ public final class PartyBacklog extends BacklogInLog {
 	void dispatched(Delivery delivery) {
 		this.open.add(delivery);
 		uncount(this.readAhead.remove());
+		show();
+	}
+
+	@Override
+	int readAhead() {
+		return this.readAhead.size();
 	}
 
 	/** Forgets the newest records that were read ahead, until so many bytes are left. */
@@ -321,7 +327,7 @@ public final class PartyBacklog extends BacklogInLog {
 			this.isUntried &= reason == null || reason == WaitReason.SLOT;
 		}
 		long lowest = Math.min((first != null) ? first.offset() : Long.MAX_VALUE, firstUndispatched());
-		advanced(lowest, this.ended, this.readAhead.size());
+		advanced(lowest, this.ended);
 		this.open.forgetBefore(from());
 		this.recentlyEnded += this.ended;
 		this.ended = 0;
