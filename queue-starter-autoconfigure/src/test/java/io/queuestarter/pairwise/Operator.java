@@ -204,11 +204,17 @@ final class Operator {
 	}
 
 	boolean hasPaused(Trip trip) {
-		return !this.inForce.isEmpty()
-				&& inForce().map(Command::target)
-					.anyMatch((target) -> target.isEmpty() || target.equals(trip.lane)
-							|| target.equals(trip.source().toString())
-							|| (target.startsWith("/tenant/") && target.equals(pauseOf(trip.tenant))));
+		return !this.inForce.isEmpty() && inForce().anyMatch((command) -> isPause(command) && holds(command, trip));
+	}
+
+	/** A deployment may have removed the header that names tenants. */
+	private boolean holds(Command pause, Trip trip) {
+		String target = pause.target();
+		if (pause.action() == Command.Action.PAUSE_TENANT) {
+			return this.world.settings.properties().dispatch().tenantHeader() != null
+					&& target.equals(pauseOf(trip.tenant));
+		}
+		return target.isEmpty() || target.equals(trip.lane) || target.equals(trip.source().toString());
 	}
 
 	/** The value of a live limit of the whole queue, or null. */

@@ -106,6 +106,26 @@ final class Scenario {
 			drawLongCallsAndRefusals();
 		}
 		this.metadataLimit = happens(30) ? oneOf(256, 512, 1_000, 1_024) : 4_096;
+		if (!this.isCalm && this.firstFeatures.contains(Feature.TENANTS) && happens(50)) {
+			drawTenantPause();
+		}
+	}
+
+	/** Records of that tenant and of another arrive during the pause. */
+	private void drawTenantPause() {
+		String tenant = any(List.of("a", "a", "d"));
+		long millis = oneOf(500, 8_000, 25_000);
+		int count = oneOf(10, 150);
+		this.steps.add(new Step(this.random.nextLong(MILLIS), "tenant %s is paused for %d ms".formatted(tenant, millis),
+				(world) -> {
+					world.operator.ifItFits(() -> world.operator.pauseTenant(tenant));
+					world.send(count, (trip, number) -> {
+						trip.tenant = (number % 3 > 0) ? tenant : "b";
+						trip.key = trip.tenant + number % 4;
+					});
+					world.later(millis, () -> world.operator.resumeTenant(tenant));
+				}));
+		this.steps.sort(Comparator.comparingLong(Step::millis));
 	}
 
 	private boolean isDrawn(Feature feature, long seed) {
