@@ -122,6 +122,11 @@ public final class PartyBacklog extends BacklogInLog {
 		return this.readAhead.isEmpty() ? cursor() : this.readAhead.element().offset();
 	}
 
+	/** Roughly the number of its records that are read ahead, or wait in the log. */
+	public long undispatched() {
+		return recordsInLog() + this.readAhead.size();
+	}
+
 	/** The memory of its records that do not run. */
 	long bytes() {
 		return Math.max(0, this.open.bytes() - this.runningBytes) + this.readAheadBytes;
@@ -353,7 +358,7 @@ public final class PartyBacklog extends BacklogInLog {
 
 	@Override
 	DeferredKey stored() {
-		return new DeferredKey(digest(), from(), recordsInLog() + this.readAhead.size() + this.open.records().size(),
+		return new DeferredKey(digest(), from(), undispatched() + this.open.records().size(),
 				new DeferredKey.Party(this.rule.headers(), this.open.finishedFrom(from()), this.end));
 	}
 
