@@ -70,6 +70,17 @@ class DeniedControlGroupTests {
 	}
 
 	@Test
+	void pauseOfATenantPausesTheQueue() {
+		this.operator.pauseTenant("a");
+
+		restartDenied();
+		List<Trip> trips = send(8);
+		this.world.run(10_000);
+
+		assertThat(trips).allMatch((trip) -> trip.starts.isEmpty());
+	}
+
+	@Test
 	void pauseEndsAtItsTime() {
 		Instant now = this.world.now();
 		long end = this.world.millis() + 30_000;
