@@ -171,7 +171,7 @@ class DeferredTenantsTests {
 		List<Trip> held = this.world.send(BACKLOG / 2, (trip, number) -> {
 			trip.tenant = "slow";
 			trip.key = "key" + number % 5;
-			
+
 		});
 		this.world.run(230_000);
 		assertThat(held).noneMatch((trip) -> trip.letter != null);
@@ -184,7 +184,7 @@ class DeferredTenantsTests {
 			.allMatch(
 					(trip) -> "retention".equals(LenientHeaders.text(trip.letter.headers(), DeadLetterHeaders.REASON)));
 		this.world.run(45_000);
-assertThat(young).allMatch((trip) -> trip.successes == 1);
+		assertThat(young).allMatch((trip) -> trip.successes == 1);
 		assertThat(Ledgers.findings(this.world, Finding.Kind.RETENTION)).isNotEmpty();
 	}
 
