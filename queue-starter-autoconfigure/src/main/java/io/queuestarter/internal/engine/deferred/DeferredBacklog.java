@@ -3,7 +3,6 @@ package io.queuestarter.internal.engine.deferred;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedDeque;
-import java.util.function.Consumer;
 
 import org.jspecify.annotations.Nullable;
 

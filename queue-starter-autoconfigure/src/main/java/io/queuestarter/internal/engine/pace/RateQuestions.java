@@ -97,7 +97,7 @@ final class RateQuestions {
 		}
 		Long last = this.asked.get(budget.tenant);
 		if ((last == null || nowNanos - last >= REPEAT_NANOS) && !this.running.containsKey(budget.tenant)) {
-			((last == null) ? this.firstQuestions : this.repeats).add(budget);
+			((last != null) ? this.repeats : this.firstQuestions).add(budget);
 		}
 		if (budget.answer == null && (nowNanos - budget.createdNanos >= PATIENCE_NANOS || this.hanging >= MAX_CALLS)) {
 			failed(budget, "it has not answered in time");

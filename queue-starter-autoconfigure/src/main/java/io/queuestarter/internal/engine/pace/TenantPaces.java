@@ -109,7 +109,10 @@ public final class TenantPaces implements TenantGate<Delivery> {
 		long now = this.time.nanoTime();
 		TenantHold hold = this.rates.holdOf(delivery.tenant(), budgetOf(delivery, now),
 				this.busyUntil.containsKey(delivery.tenant()), now);
-		return (hold == null) ? null : switch (hold) {
+		if (hold == null) {
+			return null;
+		}
+		return switch (hold) {
 			case PAUSE, ZERO_RATE -> Obstacle.TENANT_PAUSE;
 			// The answer comes within seconds, like a slot of the tenant.
 			case UNKNOWN_RATE -> Obstacle.TENANT;

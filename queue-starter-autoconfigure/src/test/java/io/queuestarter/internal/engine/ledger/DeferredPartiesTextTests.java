@@ -66,7 +66,7 @@ class DeferredPartiesTextTests {
 		OffsetRanges.Builder finished = new OffsetRanges.Builder();
 		int spread = random.nextBoolean() ? 3 : 300;
 		long position = from;
-		for (int left = random.nextInt(random.nextInt(10) == 0 ? 3_000 : 20); left > 0; left--) {
+		for (int left = random.nextInt((random.nextInt(10) != 0) ? 20 : 3_000); left > 0; left--) {
 			long first = position + 1 + random.nextInt(spread);
 			position = first + 1 + random.nextInt(spread);
 			finished.add(first, position - 1);

@@ -75,7 +75,10 @@ public record TenantVerdict(GroupTenants tenants, Function<TenantStatus, @Nullab
 
 	private @Nullable String quoted(TenantStatus tenant) {
 		String name = this.names.apply(tenant);
-		return (name == null) ? null : name.isEmpty() ? "(without the header)" : "'" + name + "'";
+		if (name == null) {
+			return null;
+		}
+		return name.isEmpty() ? "(without the header)" : "'" + name + "'";
 	}
 
 }
