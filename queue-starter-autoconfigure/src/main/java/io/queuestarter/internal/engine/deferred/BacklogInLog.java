@@ -31,7 +31,7 @@ public abstract class BacklogInLog implements BacklogStrategy.Backlog {
 	/** Roughly the number of records in the log. */
 	private long inLog;
 
-	/** Volatile; that number at the last advance, for other threads. */
+	/** Volatile; that number and those that are read ahead, for other threads. */
 	private volatile long shownInLog;
 
 	/** Volatile; the offset after its records at the last advance. */

@@ -226,7 +226,6 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 		add(backlog);
 		open.records().values().forEach(this.range::removeFromLedger);
 		backlog.returnUntried(Math.min(backlog.measure(1), unitsOfDispatched()) / 2 + 1);
-		backlog.advance();
 		this.range.ledger().advance();
 	}
 
@@ -283,8 +282,7 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 					return delivery;
 				});
 			}
-			// Snapshots must not count a record both in memory and in the log.
-			backlog.advance();
+
 		}
 	}
 

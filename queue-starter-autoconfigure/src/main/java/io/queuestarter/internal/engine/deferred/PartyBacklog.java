@@ -122,11 +122,6 @@ public final class PartyBacklog extends BacklogInLog {
 		return this.readAhead.isEmpty() ? cursor() : this.readAhead.element().offset();
 	}
 
-	/** Roughly the number of its records that are read ahead, or wait in the log. */
-	public long undispatched() {
-		return recordsInLog() + this.readAhead.size();
-	}
-
 	/** The memory of its records that do not run. */
 	long bytes() {
 		return Math.max(0, this.open.bytes() - this.runningBytes) + this.readAheadBytes;
@@ -358,7 +353,7 @@ public final class PartyBacklog extends BacklogInLog {
 
 	@Override
 	DeferredKey stored() {
-		return new DeferredKey(digest(), from(), undispatched() + this.open.records().size(),
+		return new DeferredKey(digest(), from(), shownInLog() + this.open.records().size(),
 				new DeferredKey.Party(this.rule.headers(), this.open.finishedFrom(from()), this.end));
 	}
 

@@ -238,18 +238,18 @@ public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeA
 	 * @return the number of records
 	 */
 	public int deadLetterPaused(boolean dryRun) {
-		Predicate<Delivery> giveUp = (delivery) -> {
-			Destination letters = this.routes.deadLetter(delivery);
-			return letters != null
-					&& (dryRun || deadLetter(delivery, letters, "Dead-lettered by an operator during a pause"));
-		};
+		Predicate<Delivery> hasLetters = (delivery) -> this.routes.deadLetter(delivery) != null;
 		OutageRecords paused = this.parkedRecords.inOutage();
-		int count = (int) paused.giveUpBacklogs((delivery) -> this.routes.deadLetter(delivery) != null,
-				dryRun ? null : giveUp::test);
+		int count = (int) paused.giveUpBacklogs(hasLetters, dryRun ? null : this::giveUp);
 		for (Delivery delivery : paused.snapshot()) {
-			count += giveUp.test(delivery) ? 1 : 0;
+			count += (dryRun ? hasLetters.test(delivery) : giveUp(delivery)) ? 1 : 0;
 		}
 		return count;
+	}
+
+	private boolean giveUp(Delivery delivery) {
+		Destination letters = this.routes.deadLetter(delivery);
+		return letters != null && deadLetter(delivery, letters, "Dead-lettered by an operator during a pause");
 	}
 
 	/**

@@ -5,8 +5,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.engine.deferred.DeferralObstacle;
 import io.queuestarter.internal.engine.deferred.DeferredBacklog;
 import io.queuestarter.internal.engine.deferred.DeferredKeys;
-import io.queuestarter.internal.engine.deferred.DeferredParties;
-import io.queuestarter.internal.engine.deferred.PartyBacklog;
+import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 
 /**
@@ -31,8 +30,9 @@ public record DeferredView(int keys, long recordsInLog, long from, @Nullable Def
 			return new DeferredView(keys.size(), keys.all().stream().mapToLong(DeferredBacklog::recordsInLog).sum(),
 					keys.from(), keys.obstacles().current());
 		}
-		return (range.backlogs() instanceof DeferredParties parties && !parties.isEmpty()) ? new DeferredView(0,
-				parties.all().stream().mapToLong(PartyBacklog::undispatched).sum(), parties.from(), null) : NONE;
+		BacklogStrategy backlogs = range.backlogs();
+		return backlogs.isEmpty() ? NONE : new DeferredView(0,
+				backlogs.all().stream().mapToLong(BacklogStrategy.Backlog::shownInLog).sum(), backlogs.from(), null);
 	}
 
 	boolean hasBacklogs() {
