@@ -59,6 +59,25 @@ class DeferredTenantsTests {
 	}
 
 	@Test
+	void longOutageCopiesHardlyARecord() {
+		start(setup());
+		this.world.down.add("down");
+		send(5, 0, (number) -> "up");
+		send(BACKLOG, 0, (number) -> "down");
+		millisToProcess(send(5, 0, (number) -> "up"));
+		this.world.step = 250;
+		this.world.run(2 * Shop.MINUTE);
+		assertThat(deferred()).isNotEmpty();
+		int copies = this.world.kafka.records(World.SIDE).size();
+		int calls = this.world.started.size();
+		this.world.run(2 * Shop.MINUTE);
+
+		assertThat(this.world.started.size() - calls).isGreaterThan(100);
+		assertThat(this.world.kafka.records(World.SIDE).size() - copies).isBetween(1, 40);
+		recover();
+	}
+
+	@Test
 	void slowLaneLeavesTheWindowOfTheSidePartition() {
 		start(small(new Setup().withLanes().with("lanes.named.test.dispatch.max-in-flight", 5)));
 		this.world.send(BACKLOG, (trip, number) -> {

@@ -288,7 +288,8 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 
 	/**
 	 * Divides the space in the commit equally. What a party does not need goes to the
-	 * others.
+	 * others. The few records of a party that is held hardly finish out of order, so they
+	 * take none.
 	 */
 	private void share(long nowNanos) {
 		double decay = Math.exp(-Math.max(0, nowNanos - this.sharedNanos) / NANOS_PER_SECOND);
@@ -303,8 +304,10 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 		int parties = modestFirst.size();
 		this.totalShare = 0;
 		for (PartyBacklog backlog : modestFirst) {
-			backlog.setShare(Math.min(left / parties--, backlog.wantedShare()));
-			left -= backlog.share();
+			backlog
+				.setShare(backlog.isHeld() ? backlog.wantedShare() : Math.min(left / parties, backlog.wantedShare()));
+			left -= backlog.isHeld() ? 2 * backlog.open().ranges() : backlog.share();
+			parties--;
 			this.totalShare += backlog.share();
 		}
 	}

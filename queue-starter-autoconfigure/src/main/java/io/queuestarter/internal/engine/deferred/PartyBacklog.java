@@ -35,6 +35,12 @@ public final class PartyBacklog extends BacklogInLog {
 	/** So many records are dispatched even if none runs, as for the trials of a pause. */
 	static final int MIN_DISPATCHED = 2;
 
+	/** A paused party keeps up to so many records that it has tried. */
+	private static final int MAX_TRIED = 16;
+
+	/** After at most this time, it exchanges them for records that it has not tried. */
+	private static final long MAX_EXCHANGE_SECONDS = 300;
+
 	private final PartyRule rule;
 
 	private final OpenOffsets open;
@@ -67,6 +73,11 @@ public final class PartyBacklog extends BacklogInLog {
 	private int share = MIN_DISPATCHED;
 
 	private long runningBytes;
+
+	/** Number of exchanges since a record has succeeded. */
+	private int exchanges;
+
+	private long exchangedNanos;
 
 	/** Creates the backlog of a party whose records have all been read so far. */
 	PartyBacklog(PartitionRange range, PartyRule rule, long digest, OpenOffsets open) {
@@ -216,6 +227,10 @@ public final class PartyBacklog extends BacklogInLog {
 			boolean isAllRead = this.readAhead.isEmpty() && !hasRecordsInLog();
 			this.open.finish(delivery.offset(), isAllRead ? this.range.ledger().next() : firstUndispatched());
 			this.ended++;
+			// A record that has only moved says nothing about the pace.
+			this.recentlyEnded += (delivery.state() == DeliveryState.COPIED && delivery.waitedFor(WaitReason.MOVE)) ? 0
+					: 1;
+			this.exchanges = (delivery.state() != DeliveryState.SETTLED) ? this.exchanges : 0;
 			this.isUntried = false;
 		}
 	}
@@ -230,9 +245,11 @@ public final class PartyBacklog extends BacklogInLog {
 		int running = 0;
 		int delayed = 0;
 		int paused = 0;
+		boolean isInPause = false;
 		this.runningBytes = 0;
 		for (Delivery delivery : this.open.records().values()) {
 			DeliveryState state = delivery.state();
+			isInPause |= isPaused(delivery);
 			if (state == DeliveryState.IN_FLIGHT || state == DeliveryState.COPYING || delivery.awaitsResult()) {
 				running++;
 				this.runningBytes += RECORD_BYTES + (long) delivery.size();
@@ -245,8 +262,9 @@ public final class PartyBacklog extends BacklogInLog {
 			}
 		}
 		this.recentlyEnded *= decay;
-		this.wanted = MIN_DISPATCHED + 2 * (running + (int) this.recentlyEnded) + delayed
-				+ Math.min(paused, MIN_DISPATCHED);
+		// What runs in a pause is a trial.
+		this.wanted = MIN_DISPATCHED + 2 * (int) this.recentlyEnded + delayed
+				+ (isInPause ? Math.min(running + paused, MIN_DISPATCHED) : 2 * running);
 		return this.wanted;
 	}
 
@@ -256,6 +274,11 @@ public final class PartyBacklog extends BacklogInLog {
 
 	private static boolean isPausedAfterAttempt(Delivery delivery) {
 		return delivery.isBegun() && isPaused(delivery);
+	}
+
+	/** Whether it wants only the few records of a party that is held. */
+	boolean isHeld() {
+		return this.wanted <= 2 * MIN_DISPATCHED;
 	}
 
 	/** The space in the commit that would keep it busy. */
@@ -295,18 +318,31 @@ public final class PartyBacklog extends BacklogInLog {
 	/**
 	 * The waiting records that keep further ones from being dispatched. They must move,
 	 * because they would lose their attempts in the log, or come back before their time.
+	 * A pause needs untried records, because the tried ones may be bad. But each exchange
+	 * costs copies, so they become ever rarer.
 	 * @param isOutOfMemory whether its dispatched records have spent its memory
 	 */
 	List<Delivery> blocking(boolean isOutOfMemory, long nowNanos) {
 		boolean isShort = (!this.readAhead.isEmpty() || hasRecordsInLog()) && this.open.records().size() < this.wanted
 				&& (isOutOfMemory || !fitsIntoCommit(firstUndispatched()));
 		List<Delivery> blocking = new ArrayList<>();
-		int paused = 0;
+		List<Delivery> tried = new ArrayList<>();
 		for (Delivery delivery : this.open.records().values()) {
-			if (isPausedAfterAttempt(delivery) ? (++paused > MIN_DISPATCHED || isShort)
-					: (isShort && waitsLong(delivery, nowNanos))) {
+			if (isPausedAfterAttempt(delivery)) {
+				tried.add(delivery);
+			}
+			else if (isShort && waitsLong(delivery, nowNanos)) {
 				blocking.add(delivery);
 			}
+		}
+		int kept = isShort ? 0 : MIN_DISPATCHED;
+		boolean isDue = this.exchanges == 0 || nowNanos - this.exchangedNanos >= TimeUnit.SECONDS
+			.toNanos(Math.min(2L * this.exchanges, MAX_EXCHANGE_SECONDS));
+		if (tried.size() > MAX_TRIED
+				|| (tried.size() > kept && isDue && (!this.readAhead.isEmpty() || hasRecordsInLog()))) {
+			this.exchanges++;
+			this.exchangedNanos = nowNanos;
+			blocking.addAll(tried.subList(kept, tried.size()));
 		}
 		return blocking;
 	}
@@ -329,7 +365,7 @@ public final class PartyBacklog extends BacklogInLog {
 		long lowest = Math.min((first != null) ? first.offset() : Long.MAX_VALUE, firstUndispatched());
 		advanced(lowest, this.ended);
 		this.open.forgetBefore(from());
-		this.recentlyEnded += this.ended;
+
 		this.ended = 0;
 	}
 

@@ -240,14 +240,14 @@ public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeA
 	public int deadLetterPaused(boolean dryRun) {
 		Predicate<Delivery> hasLetters = (delivery) -> this.routes.deadLetter(delivery) != null;
 		OutageRecords paused = this.parkedRecords.inOutage();
-		int count = (int) paused.giveUpBacklogs(hasLetters, dryRun ? null : this::giveUp);
+		int count = (int) paused.giveUpBacklogs(hasLetters, dryRun ? null : this::giveUpForOperator);
 		for (Delivery delivery : paused.snapshot()) {
-			count += (dryRun ? hasLetters.test(delivery) : giveUp(delivery)) ? 1 : 0;
+			count += (dryRun ? hasLetters.test(delivery) : giveUpForOperator(delivery)) ? 1 : 0;
 		}
 		return count;
 	}
 
-	private boolean giveUp(Delivery delivery) {
+	private boolean giveUpForOperator(Delivery delivery) {
 		Destination letters = this.routes.deadLetter(delivery);
 		return letters != null && deadLetter(delivery, letters, "Dead-lettered by an operator during a pause");
 	}
