@@ -103,7 +103,8 @@ final class EngineArm implements Arm {
 			SurplusRule surplus = new SurplusRule(new SlowLanes(List.of(), 0, TimeSource.SYSTEM), false,
 					(topic) -> false);
 			PartitionUnblocker unblocker = new PartitionUnblocker(
-					new BacklogStrategies.Settings(Ordering.UNORDERED, Deferring.UNSUPPORTED, false, () -> true),
+					new BacklogStrategies.Settings(Ordering.UNORDERED, Deferring.UNSUPPORTED, false, () -> true,
+							List.of()),
 					List.of(), new Refetcher(Readers.NONE, 0, 0, 0, new LostRecords(""), TimeSource.SYSTEM),
 					new QueuedSurplus(List.of(), surplus, Stages.NO_COPIES), new LogLimit(System::nanoTime), 0);
 			this.consumer = new ConsumerProxyHandler(
