@@ -1,11 +1,15 @@
 package io.queuestarter.pairwise;
 
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
+import org.apache.kafka.common.acl.AclOperation;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -13,6 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 
 import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.engine.consumer.host.OffsetReset;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.copies.DeadLetterHeaders;
 import io.queuestarter.internal.engine.ledger.DeferredKey;
@@ -205,6 +210,44 @@ class DeferredTenantsTests {
 		this.world.run(45_000);
 		assertThat(young).allMatch((trip) -> trip.successes == 1);
 		assertThat(Ledgers.findings(this.world, Finding.Kind.RETENTION)).isNotEmpty();
+	}
+
+	@ParameterizedTest
+	@Cases(value = "true", variants = "false")
+	void oldRecordsThatOnlyWaitForASlotRun(boolean isRetentionKnown) {
+		start(setup().with("dispatch.tenant-max-in-flight", 1).with("ordering", "key"));
+		this.world.kafka.configs.put(World.TOPIC, Map.of("retention.ms", "86400000"));
+		if (!isRetentionKnown) {
+			this.world.kafka.grants.put(World.TOPIC, Set.of(AclOperation.READ, AclOperation.DESCRIBE));
+		}
+		List<Trip> old = this.world.send(30, (trip, number) -> {
+			trip.key = "key" + number;
+			trip.age = Duration.ofDays(2).toMillis();
+			trip.millis = 1_000;
+		});
+		this.world.finish(Shop.MINUTE);
+
+		assertThat(old).allMatch((trip) -> trip.successes == 1);
+	}
+
+	@Test
+	void backlogOfARemovedSourceIsReportedInFull() {
+		Setup setup = setup().withReports().with("dispatch.tenant-rate", "1/h");
+		setup.topics = new ArrayList<>(List.of(World.TOPIC, "tips"));
+		start(setup);
+		this.world.send(BACKLOG, (trip, number) -> trip.topic = "tips");
+		this.world.run(10_000 + BACKLOG / 5);
+		assertThat(Ledgers.deferred(this.world, "tips-billing-retry")).isNotEmpty();
+		long copies = this.world.kafka.records("tips-billing-retry").size();
+		this.world.faults.restart(OffsetReset.BY_CLIENT, () -> {
+			this.world.sources.remove("tips");
+			this.world.kafka.delete("tips");
+		});
+		this.world.run(15_000);
+
+		assertThat(Ledgers.findings(this.world, Finding.Kind.SOURCE_REMOVED)).singleElement()
+			.asString()
+			.contains(" " + copies + " records wait");
 	}
 
 	private List<Trip> startSlowTenants(int tenants, int metadataLimit) {

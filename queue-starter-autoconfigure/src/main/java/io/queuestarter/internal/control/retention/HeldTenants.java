@@ -1,6 +1,7 @@
 package io.queuestarter.internal.control.retention;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -55,9 +56,10 @@ record HeldTenants(Queue queue, Expiries expiries, @Nullable DeliveryOrder order
 
 	/**
 	 * Dead-letters what is due in a partition. May wait for the broker.
+	 * @param isNotFirst whether it has had such letters lately
 	 * @return the last letter that it has begun to write, or null
 	 */
-	@Nullable Letter proceed(PartitionView view, OpenRecords partition) {
+	@Nullable Letter proceed(PartitionView view, OpenRecords partition, boolean isNotFirst) {
 		if (!mayWaitIn(view) || this.queue.engines().stream().allMatch((lane) -> lane.dispatcher().isPaused())) {
 			return null;
 		}
@@ -69,7 +71,10 @@ record HeldTenants(Queue queue, Expiries expiries, @Nullable DeliveryOrder order
 			return null;
 		}
 		for (Threat threat : this.expiries.threatsTo(new Waiting(view, partition, oldest, false))) {
-			if (isImminent(threat, oldest)) {
+			// An old record that has just been read may be about to run.
+			boolean hasWaited = isNotFirst || isDeferredCopy(oldest)
+					|| heldFor(oldest).compareTo(threat.patience()) >= 0;
+			if (hasWaited && isImminent(threat, oldest)) {
 				return deadLetter(records.stream().filter((record) -> isImminent(threat, record)).toList(), threat);
 			}
 		}
@@ -84,17 +89,25 @@ record HeldTenants(Queue queue, Expiries expiries, @Nullable DeliveryOrder order
 				|| record.range().ranges().isRevoked() || record.range().ranges().isCutOff()) {
 			return false;
 		}
-		if (this.order == null && record.isInBacklog()) {
-			return true;
-		}
-		WaitReason reason = (record.tenantOrNull() != null) ? record.waitsFor() : null;
-		return reason == WaitReason.TENANT || reason == WaitReason.RATE || reason == WaitReason.PAUSE
-				|| (reason == WaitReason.OUTAGE && this.order == null);
+		return isDeferredCopy(record) || record.isHeldForTenant()
+				|| (this.order == null && record.tenantOrNull() != null && record.isParkedFor(WaitReason.OUTAGE));
+	}
+
+	private static boolean isDeferredCopy(Delivery record) {
+		return record.isInBacklog() && record.range().role().holdsCopies();
+	}
+
+	/**
+	 * A copy has waited since it was written, and an original at least since it was read.
+	 */
+	private Duration heldFor(Delivery record) {
+		return (record.range().role().holdsCopies() && record.timestamp() >= 0)
+				? Duration.between(Instant.ofEpochMilli(record.timestamp()), this.queue.time().brokerNow())
+				: Duration.ofNanos(this.queue.time().nanoTime() - record.admittedNanos());
 	}
 
 	private boolean isImminent(Threat threat, Delivery record) {
-		return threat.isImminent().test(record) && (!threat.isGuess() || (record.timestamp() >= 0
-				&& record.timestamp() <= this.queue.time().brokerNow().minus(IF_UNKNOWN).toEpochMilli()));
+		return threat.isImminent().test(record) && (!threat.isGuess() || heldFor(record).compareTo(IF_UNKNOWN) >= 0);
 	}
 
 	/**

@@ -141,7 +141,9 @@ public final class RetentionWatch {
 		int reported = this.lastLetters.size();
 		for (OpenRecords records : partitions) {
 			Letter letter = (this.tenants != null)
-					? this.tenants.proceed(Objects.requireNonNull(views.get(records.partition())), records) : null;
+					? this.tenants.proceed(Objects.requireNonNull(views.get(records.partition())), records,
+							this.lastLetters.containsKey(records.partition()))
+					: null;
 			if (letter != null) {
 				this.progressNanos = now;
 				this.lastLetters.put(records.partition(), letter);

@@ -22,8 +22,9 @@ import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.ReadAccess;
 import io.queuestarter.internal.control.browse.scan.Scan;
 import io.queuestarter.internal.control.browse.scan.StoppedBy;
+import io.queuestarter.internal.engine.deferred.PartyRule;
+import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
-import io.queuestarter.internal.engine.ledger.OffsetRanges;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
@@ -88,18 +89,19 @@ final class CopyScanner implements AutoCloseable {
 	Map<TopicPartition, Long> read(List<TopicPartition> partitions, String group,
 			Map<TopicPartition, OffsetAndMetadata> commits, Consumer<ConsumerRecord<byte[], byte[]>> visitor) {
 		Map<TopicPartition, LogSpan> uncommitted = new HashMap<>();
-		Map<Integer, OffsetRanges> settled = new HashMap<>();
+		Map<Integer, AckedSet> progress = new HashMap<>();
 		this.scanner.spans(partitions, REQUEST_TIMEOUT).forEach((partition, span) -> {
 			OffsetAndMetadata commit = commits.getOrDefault(partition, new OffsetAndMetadata(0));
 			uncommitted.put(partition, span.from(commit.offset()));
 			AckedSetCodec.decode(commit.offset(), commit.metadata())
-				.ifPresent((set) -> settled.put(partition.partition(), set.settled()));
+				.ifPresent((set) -> progress.put(partition.partition(), set));
 		});
 		Scan scan = this.scanner.read(uncommitted, this.deadline.remaining(), (copy) -> {
 			ConsumerRecord<byte[], byte[]> record = copy.record();
+			AckedSet set = progress.getOrDefault(record.partition(), AckedSet.EMPTY);
 			// As in the engine, a copy that names no group belongs to every group.
 			if (group.equals(Objects.requireNonNullElse(copy.group(), group))
-					&& !settled.getOrDefault(record.partition(), OffsetRanges.EMPTY).contains(record.offset())) {
+					&& (!set.settled().contains(record.offset()) || PartyRule.isCovered(set, record))) {
 				visitor.accept(record);
 			}
 		});

@@ -247,10 +247,14 @@ final class MergedCopySearch {
 		return new OffsetAndMetadata(first, Optional.ofNullable(this.epochs.get(partition)), metadata);
 	}
 
-	/** The offsets that the present commit of a side partition lists as settled. */
+	/**
+	 * The offsets that the present commit of a side partition lists as settled. With
+	 * deferred tenants, that list also has unfinished records.
+	 */
 	private OffsetRanges settledIn(TopicPartition side) {
 		return Optional.ofNullable(this.sideCommits.get(side))
 			.flatMap((commit) -> AckedSetCodec.decode(commit.offset(), commit.metadata()))
+			.filter((set) -> !set.hasBacklogs())
 			.map(AckedSet::settled)
 			.orElse(OffsetRanges.EMPTY);
 	}

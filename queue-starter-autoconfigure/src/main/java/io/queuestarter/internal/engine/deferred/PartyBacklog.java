@@ -79,6 +79,9 @@ public final class PartyBacklog extends BacklogInLog {
 
 	private long exchangedNanos;
 
+	/** The records of the last exchange. */
+	private List<Delivery> exchanged = List.of();
+
 	/** Creates the backlog of a party whose records have all been read so far. */
 	PartyBacklog(PartitionRange range, PartyRule rule, long digest, OpenOffsets open) {
 		super(range, digest, open.records().firstKey());
@@ -227,9 +230,8 @@ public final class PartyBacklog extends BacklogInLog {
 			boolean isAllRead = this.readAhead.isEmpty() && !hasRecordsInLog();
 			this.open.finish(delivery.offset(), isAllRead ? this.range.ledger().next() : firstUndispatched());
 			this.ended++;
-			// A record that has only moved says nothing about the pace.
-			this.recentlyEnded += (delivery.state() == DeliveryState.COPIED && delivery.waitedFor(WaitReason.MOVE)) ? 0
-					: 1;
+			// A record that was only exchanged says nothing about the pace.
+			this.recentlyEnded += this.exchanged.contains(delivery) ? 0 : 1;
 			this.exchanges = (delivery.state() != DeliveryState.SETTLED) ? this.exchanges : 0;
 			this.isUntried = false;
 		}
@@ -342,7 +344,8 @@ public final class PartyBacklog extends BacklogInLog {
 				|| (tried.size() > kept && isDue && (!this.readAhead.isEmpty() || hasRecordsInLog()))) {
 			this.exchanges++;
 			this.exchangedNanos = nowNanos;
-			blocking.addAll(tried.subList(kept, tried.size()));
+			this.exchanged = tried.subList(kept, tried.size());
+			blocking.addAll(this.exchanged);
 		}
 		return blocking;
 	}

@@ -88,7 +88,9 @@ final class KeyHistories {
 	}
 
 	static boolean isSettled(@Nullable Progress progress, long offset) {
-		return progress != null && (offset < progress.watermark() || progress.above().settled().contains(offset));
+		// The record may belong to a tenant that an owner without ordering has deferred.
+		return progress != null && (offset < progress.watermark() || (progress.above().settled().contains(offset)
+				&& progress.above().deferred().stream().noneMatch((key) -> key.party() != null && key.covers(offset))));
 	}
 
 	void setProgress(Map<TopicPartition, Progress> progress) {

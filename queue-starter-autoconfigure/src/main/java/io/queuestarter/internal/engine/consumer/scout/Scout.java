@@ -20,6 +20,11 @@ import io.queuestarter.internal.engine.reread.Pass;
  */
 final class Scout implements Pass {
 
+	/**
+	 * It gives up after so many tenants that cannot start, because all seem to be down.
+	 */
+	private static final int MAX_TENANTS = 1_000;
+
 	private final PartitionRange range;
 
 	private final Intake intake;
@@ -28,7 +33,6 @@ final class Scout implements Pass {
 
 	/**
 	 * The last offset of each tenant that it has passed, because any of them may resume.
-	 * Only the few tenants that have failed are passed by name.
 	 */
 	private final Map<Tenant, Long> seen = new HashMap<>();
 
@@ -78,8 +82,9 @@ final class Scout implements Pass {
 	}
 
 	private boolean isNeeded() {
-		return !hasFound() && this.range.ledger().next() >= 0 && this.range.window().isSoonFull()
-				&& !this.range.ranges().isRevoked() && !this.range.queues().isPaused();
+		return !hasFound() && this.seen.size() < MAX_TENANTS && this.range.ledger().next() >= 0
+				&& this.range.window().isSoonFull() && !this.range.ranges().isRevoked()
+				&& !this.range.queues().isPaused();
 	}
 
 	private long next() {
