@@ -51,7 +51,7 @@ record HeldTenants(Queue queue, Expiries expiries, @Nullable DeliveryOrder order
 	boolean mayWaitIn(PartitionView view) {
 		OpenRecord head = view.head();
 		return head != null && !view.scheduled() && !view.held()
-				&& (head.age().compareTo(MIN_WAIT) >= 0 || (this.order == null && head.isDeferred()));
+				&& (head.age().compareTo(MIN_WAIT) >= 0 || view.deferred().hasBacklogs());
 	}
 
 	/**

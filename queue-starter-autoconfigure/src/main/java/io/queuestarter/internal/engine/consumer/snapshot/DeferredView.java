@@ -35,7 +35,7 @@ public record DeferredView(int keys, long recordsInLog, long from, @Nullable Def
 				backlogs.all().stream().mapToLong(BacklogStrategy.Backlog::shownInLog).sum(), backlogs.from(), null);
 	}
 
-	boolean hasBacklogs() {
+	public boolean hasBacklogs() {
 		return this.from != Long.MAX_VALUE;
 	}
 
