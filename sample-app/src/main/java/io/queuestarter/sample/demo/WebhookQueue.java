@@ -55,7 +55,7 @@ class WebhookQueue {
 	}
 
 	/**
-	 * What a customer is told.
+	 * The event that a webhook sends to a customer.
 	 *
 	 * @param number counts the events of all customers
 	 */
