@@ -98,8 +98,10 @@ class InboxSendTests {
 			.untilAsserted(() -> assertThat(http.get("queuesearch/payments?key=large").body())
 				.contains("PARTLY_COMMITTED", "\"mayHaveRun\":true"));
 
+		// A merge that overtakes the dead-letter listener writes a note among the letters.
+		awaitListener(1);
 		http.runJob("payments", Map.of("action", "merge", "target", "source", "offsets", "0@0"));
-		DeadLetter.await(TOPIC, 2);
+		awaitListener(2);
 		QueueApp.eventually()
 			.until(() -> http.post("queuedlq/payments", Map.of("action", "merge", "offsets", "0@1", "dryRun", "false"))
 				.status() == 202);
@@ -110,7 +112,7 @@ class InboxSendTests {
 			.untilAsserted(() -> assertThat(booked("payment")).containsExactly("payment-good", "payment-large"));
 
 		Broker.send(TOPIC, null, "declined");
-		QueueApp.eventually().until(() -> Broker.committedSum(TOPIC + ".letters", TOPIC + "-dlq") == 4);
+		awaitListener(4);
 		assertThat(booked("refund")).containsExactly("refund of declined");
 	}
 
@@ -168,6 +170,10 @@ class InboxSendTests {
 		assertThat(booked("booking")).containsExactly("booking-good", "booking-large");
 		assertThat(DeadLetter.await(source, 2)).extracting(DeadLetter::exception)
 			.containsExactly(IllegalStateException.class.getName(), QueuePartialCommitException.class.getName());
+	}
+
+	private static void awaitListener(int letters) {
+		QueueApp.eventually().until(() -> Broker.committedSum(TOPIC + ".letters", TOPIC + "-dlq") == letters);
 	}
 
 	private static List<String> booked(String prefix) {
