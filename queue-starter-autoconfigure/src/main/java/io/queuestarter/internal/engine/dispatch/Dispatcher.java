@@ -268,7 +268,7 @@ public final class Dispatcher<T> {
 	public void catchUp() {
 		this.workers.start(locked(() -> {
 			if (this.tenants != null) {
-				this.tenants.tenantSlots().updateReserve();
+				this.tenants.update();
 			}
 			return reserveWorkers();
 		}));
@@ -401,6 +401,9 @@ public final class Dispatcher<T> {
 		change(() -> {
 			this.slots.limit(limit);
 			this.retryQuota.limit(Math.max(1, limit / RETRY_SHARE));
+			if (this.tenants != null) {
+				this.tenants.followLimit();
+			}
 		});
 	}
 
@@ -410,6 +413,19 @@ public final class Dispatcher<T> {
 	 */
 	public void limit(String tenant, @Nullable Integer limit) {
 		change(() -> Objects.requireNonNull(this.tenants).limit(tenant, limit));
+	}
+
+	/**
+	 * Notes that a call of a tenant has timed out. Call it before its slot is released.
+	 * @return whether the tenant's last call has timed out, too
+	 */
+	public boolean timedOut(String tenant) {
+		return read(this.tenants, (all) -> all.timedOut(tenant), false);
+	}
+
+	/** Whether tasks wait for slots that are kept from {@link SilentTenants}. */
+	public boolean withholdsSlots() {
+		return read(this.tenants, TenantsInTurn::withholdsSlots, false);
 	}
 
 	/** Lets a gate hold tenants. Set it before the first task. */

@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  * such as a side partition, would get every second start.
  *
  * Tasks of a tenant at its limit are left out of the counts, because no free slot would
- * help them. A tenant that the gate holds counts as being at its limit.
+ * help them. A tenant that the gate holds counts as being at its limit, and so does a
+ * silent one that must wait.
  */
 final class TenantsInTurn<T> extends WaitingTasks<T> {
 
@@ -45,6 +46,11 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 
 	/** The tenants with waiting tasks that the gate held when it was last asked. */
 	private final Set<String> held = new HashSet<>();
+
+	private final SilentTenants silent = new SilentTenants();
+
+	/** The silent tenants that had to wait when they were last sorted. */
+	private final Set<String> silenced = new HashSet<>();
 
 	/** Volatile; set before the first task. */
 	private volatile @Nullable TenantGate<T> gate;
@@ -116,7 +122,8 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 	private int slotsOf(String tenant) {
 		int inFlight = this.tenantSlots.inFlight(tenant);
 		Integer limit = this.ownLimits.get(tenant);
-		return ((limit != null && inFlight >= limit) || this.held.contains(tenant)) ? Integer.MAX_VALUE : inFlight;
+		return ((limit != null && inFlight >= limit) || this.held.contains(tenant) || this.silenced.contains(tenant))
+				? Integer.MAX_VALUE : inFlight;
 	}
 
 	void limit(String tenant, @Nullable Integer limit) {
@@ -219,6 +226,66 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 		boolean wasAtLimit = isAtLimit(tenant);
 		this.tenantSlots.change(tenant, change, Math.max(0, change));
 		reorder(tenant, wasAtLimit);
+		Predicate<? super T> hasSucceeded = this.tenancy.hasSucceeded();
+		if (hasSucceeded == null) {
+			return;
+		}
+		if (change > 0) {
+			this.silent.started(tenant);
+		}
+		else {
+			this.silent.ended(tenant, hasSucceeded.test(task), hasWaiting(tenant));
+		}
+		followLimit();
+		sortIfSilenced(tenant);
+	}
+
+	/** See {@link SilentTenants#timedOut}. */
+	boolean timedOut(String tenant) {
+		boolean hasHung = this.tenancy.hasSucceeded() != null
+				&& this.silent.timedOut(tenant, this.tenancy.nanoTime().getAsLong());
+		followLimit();
+		sortIfSilenced(tenant);
+		return hasHung;
+	}
+
+	/** Call it several times a second. */
+	void update() {
+		this.tenantSlots.updateReserve();
+		this.silent.forgetIdle(this::hasWaiting, this.tenancy.nanoTime().getAsLong()).forEach(this::sortIfSilenced);
+	}
+
+	/** Lets silent tenants wait or go on after their slots or the limit have changed. */
+	void followLimit() {
+		if (this.silent.compareWith(this.slots.limit())) {
+			this.silent.names().forEach(this::sortIfSilenced);
+		}
+	}
+
+	/** Whether tasks wait although slots are free, because their tenants are silent. */
+	boolean withholdsSlots() {
+		return this.silenced.stream().anyMatch(this::hasWaiting);
+	}
+
+	private boolean hasWaiting(String tenant) {
+		for (TenantOrder<T> order : this.orders.values()) {
+			if (order.waiting(tenant) > 0) {
+				return true;
+			}
+		}
+		return false;
+	}
+
+	private void sortIfSilenced(String tenant) {
+		if (this.silent.mustWait(tenant) != this.silenced.contains(tenant)) {
+			boolean wasAtLimit = isAtLimit(tenant);
+			boolean hadFreedBuffer = this.hasFreedBuffer;
+			if (!this.silenced.remove(tenant)) {
+				this.silenced.add(tenant);
+			}
+			reorder(tenant, wasAtLimit);
+			this.hasFreedBuffer |= hadFreedBuffer;
+		}
 	}
 
 	/**

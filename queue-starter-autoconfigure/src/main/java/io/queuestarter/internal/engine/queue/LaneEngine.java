@@ -29,6 +29,7 @@ import io.queuestarter.internal.engine.admission.WaitTimes;
 import io.queuestarter.internal.engine.copies.KafkaCopyWriter;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
+import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.RecordAge;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.dispatch.BatchRunner;
@@ -252,8 +253,15 @@ public final class LaneEngine {
 	 * identifies them.
 	 */
 	private @Nullable Tenancy<Delivery> tenancy() {
-		return (this.settings.properties().sharingHeader() != null) ? new Tenancy<>(Delivery::tenant,
-				TenantSurplus.limitOf(this.settings.properties()), this.runtime.time()::nanoTime) : null;
+		QueueProperties properties = this.settings.properties();
+		if (properties.sharingHeader() == null) {
+			return null;
+		}
+		// A batch mixes tenants, so its result says nothing about one of them.
+		boolean isJudged = properties.dispatch().tenantHeader() != null && properties.batch() == null;
+		return new Tenancy<>(Delivery::tenant, TenantSurplus.limitOf(properties),
+				isJudged ? (delivery) -> delivery.state() == DeliveryState.SETTLED : null,
+				this.runtime.time()::nanoTime);
 	}
 
 	/**

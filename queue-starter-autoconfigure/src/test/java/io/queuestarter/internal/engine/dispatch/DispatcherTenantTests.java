@@ -170,7 +170,7 @@ class DispatcherTenantTests {
 			return batch;
 		}, Integer.MAX_VALUE);
 		this.dispatcher = new Dispatcher<>(100, 0, this.workers::add, (task, slot) -> true, () -> {
-		}, null, batching, new Tenancy<>(DispatcherTenantTests::tenantOf, 30, () -> 0));
+		}, null, batching, new Tenancy<>(DispatcherTenantTests::tenantOf, 30, null, () -> 0));
 
 		submit(this.dispatcher.open(0), "a", 60);
 
@@ -237,7 +237,7 @@ class DispatcherTenantTests {
 			this.started.add(task);
 			return false;
 		}, () -> {
-		}, null, null, new Tenancy<>(DispatcherTenantTests::tenantOf, limit, () -> this.nanos));
+		}, null, null, new Tenancy<>(DispatcherTenantTests::tenantOf, limit, null, () -> this.nanos));
 		return this.dispatcher.open(0);
 	}
 

@@ -129,7 +129,7 @@ class TenantRatesTests {
 	private void create(Double setting, QueueTenantRate bean) {
 		this.rates = new TenantRates("hooks", setting, bean, this.threads::add, () -> 1, this.clock);
 		this.rates.add(new Dispatcher<String>(1, 0, Runnable::run, (task, slot) -> true, () -> {
-		}, null, null, new Tenancy<>((task) -> task, 1, this.clock::nanoTime)));
+		}, null, null, new Tenancy<>((task) -> task, 1, null, this.clock::nanoTime)));
 	}
 
 	private void pass(long millis) {

@@ -106,7 +106,7 @@ final class ManualLane implements CopyWriter {
 		this.options = Set.of(options);
 		DeliveryOrder order = DeliveryOrder.of(has(Option.ORDERED) ? Ordering.KEY : Ordering.UNORDERED);
 		this.dispatcher = new Dispatcher<>(slots, 0, Runnable::run, this::run, () -> {
-		}, order, null, has(Option.TENANTS) ? new Tenancy<>(Delivery::tenant, slots, () -> 0) : null);
+		}, order, null, has(Option.TENANTS) ? new Tenancy<>(Delivery::tenant, slots, null, () -> 0) : null);
 		this.circuits = new Circuits(
 				new OutageSettings("orders", "provider", !has(Option.NO_PAUSES), true, false, false, true),
 				CircuitBreakerRegistry.ofDefaults(), null, this.clock);

@@ -318,7 +318,8 @@ public final class ConcurrencyLimit {
 	public void update(long clockMillis, long nowNanos) {
 		updateHeapLimit(nowNanos);
 		change(() -> {
-			this.overloadLimit.raiseIfIdleOrHanging(nowNanos, this.dispatcher.inFlight());
+			this.overloadLimit.raiseIfIdleOrHanging(nowNanos, this.dispatcher.inFlight(),
+					this.dispatcher.withholdsSlots());
 			if (this.adaptiveLimit != null) {
 				boolean hasBacklog = this.dispatcher.waiting() > 0 && !this.dispatcher.isPaused();
 				int found = this.adaptiveLimit.update(clockMillis, nowNanos, hasBacklog, protectiveLimit());

@@ -351,8 +351,10 @@ final class OverloadLimit {
 	 * quarter of the partitions waits four times as long, so that the whole group adds
 	 * one slot in that time.</li>
 	 * </ul>
+	 * @param isWithheld whether the waiting tasks may not have the free slots, which then
+	 * count as occupied
 	 */
-	void raiseIfIdleOrHanging(long nowNanos, int inFlight) {
+	void raiseIfIdleOrHanging(long nowNanos, int inFlight, boolean isWithheld) {
 		if (isUsed(inFlight)) {
 			this.usedNanos = nowNanos;
 		}
@@ -366,7 +368,7 @@ final class OverloadLimit {
 			raise(2.0 * inFlight);
 		}
 		long silence = (long) (Math.max(SILENCE_NANOS, 2 * this.successes.quickestNanos()) / share());
-		if (inFlight < limit()) {
+		if (inFlight < limit() && !isWithheld) {
 			this.lastFreeSlotNanos = nowNanos;
 		}
 		else if (nowNanos - this.lastFreeSlotNanos >= silence && !this.successes.isAnyAfter(nowNanos - silence)) {
