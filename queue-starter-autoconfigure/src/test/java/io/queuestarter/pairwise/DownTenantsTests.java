@@ -123,6 +123,27 @@ class DownTenantsTests {
 	}
 
 	@Test
+	void tenantPausesAgainAfterADeploymentAlthoughAllItsRecordsHaveFailedBefore() {
+		start(setup().with("ledger.capacity", 100));
+		this.world.send(500, (trip, number) -> {
+			trip.tenant = "down";
+			trip.looksLikeOutage = number % 10 > 0;
+		});
+		run(10_000, () -> false);
+		assertThat(this.world.trips).noneMatch((trip) -> trip.starts.isEmpty());
+
+		this.world.deploy(setup());
+		millisToProcess(send(1, (number) -> "up"));
+		run(10_000, () -> false);
+		int calls = this.world.started.size();
+		run(10_000, () -> false);
+
+		assertThat(this.world.started.size() - calls).isLessThanOrEqualTo(11);
+		this.world.trips.forEach((trip) -> trip.looksLikeOutage = false);
+		recover();
+	}
+
+	@Test
 	void copyingEndsOnceTooManyTenantsHaveFailed() {
 		start(setup());
 		sendBacklog(500, "blocks");
@@ -150,7 +171,7 @@ class DownTenantsTests {
 	}
 
 	@ParameterizedTest
-	@Cases(value = "1, false", variants = "1, true")
+	@Cases(value = { "1, false", "50, false" }, variants = { "1, true", "50, true" })
 	void floodOfASlowTenantRunsBehindThoseThatAreDownAndDelaysNoOther(int tenants, boolean restarts) {
 		// Running calls would hold a small window, so a small buffer takes its place.
 		Setup setup = new Setup().with("dispatch.tenant-header", "tenant");
@@ -178,6 +199,33 @@ class DownTenantsTests {
 		}
 		assertThat(Shop.finished(slow) - finished).as("four fifths of what 250 slots allow").isGreaterThan(2_000);
 		recover();
+	}
+
+	@ParameterizedTest
+	@Cases(value = { "paused, 1, 200000", "limited, 12, 10000" }, variants = { "down, 1, 200000", "limited, 1, 400000" })
+	void largeRecordsOfStuckTenantsLeaveMemoryToASlowOne(String trouble, int partitions, int bytes) {
+		Setup setup = new Setup().with("dispatch.tenant-header", "tenant").on(1, partitions);
+		setup.tenantRate = (queue, tenant) -> (tenant.equals("slow") || trouble.equals("down")) ? null
+				: trouble.equals("paused") ? 0 : 0.1;
+		start(setup);
+		this.world.step = 50;
+		this.world.send(50 * partitions * ((partitions > 1) ? 10 : 20), (trip, number) -> {
+			trip.tenant = trouble + number / partitions % 50;
+			trip.bytes = bytes;
+			this.world.down.add(trouble.equals("down") ? trip.tenant : "");
+		});
+		millisToProcess(this.world.send(1, (trip, number) -> trip.tenant = "slow"));
+		run(20_000, () -> false);
+
+		List<Trip> slow = this.world.send(6_000, (trip, number) -> {
+			trip.tenant = "slow";
+			trip.millis = 1_000;
+		});
+		run(10_000, () -> false);
+		long finished = Shop.finished(slow);
+		run(10_000, () -> false);
+
+		assertThat(Shop.finished(slow) - finished).as("four fifths of what 250 slots allow").isGreaterThan(2_000);
 	}
 
 	private static Setup setup() {

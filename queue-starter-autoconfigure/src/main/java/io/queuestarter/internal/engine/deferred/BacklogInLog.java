@@ -161,6 +161,11 @@ public abstract class BacklogInLog implements BacklogStrategy.Backlog {
 		show();
 	}
 
+	/** Whether its records are known to run, and not only as trials or retries. */
+	boolean isRunning() {
+		return false;
+	}
+
 	/** Number of records that were read again, and are not dispatched yet. */
 	int readAhead() {
 		return 0;

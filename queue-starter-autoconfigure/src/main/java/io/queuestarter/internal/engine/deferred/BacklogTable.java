@@ -63,11 +63,16 @@ public abstract class BacklogTable<B extends BacklogInLog> implements BacklogStr
 	 */
 	public abstract void readAgain(B backlog, ConsumerRecord<byte[], byte[]> record, Dispatch dispatch, long nowNanos);
 
-	/** The backlog whose turn it is to be read, or null. */
+	/**
+	 * The backlog whose turn it is to be read, or null. Those that run get at least
+	 * every second turn, however many others wait.
+	 */
 	public @Nullable B nextToRead() {
+		boolean prefersRunning = this.turns % 2 == 0;
 		B next = this.all.stream()
 			.filter((backlog) -> backlog.hasRecordsInLog() && isRunningOut(backlog))
-			.min(Comparator.comparingLong((backlog) -> backlog.turn))
+			.min(Comparator.comparing((B backlog) -> prefersRunning && !backlog.isRunning())
+				.thenComparingLong((backlog) -> backlog.turn))
 			.orElse(null);
 		if (next != null) {
 			next.turn = ++this.turns;

@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.ledger.DeferredKey;
@@ -86,7 +88,13 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 
 	private long bytes;
 
+	/** The memory of waiting records that counts against the reserve. */
+	private long inReserve;
+
 	private long totalShare = 1;
+
+	/** The shares of the parties that run. */
+	private long runningShare;
 
 	private long sharedNanos;
 
@@ -121,6 +129,7 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 	void remove(PartyBacklog backlog) {
 		super.remove(backlog);
 		this.deferred.remove(backlog.digest(), backlog);
+		countReserve();
 	}
 
 	@Override
@@ -190,9 +199,14 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 		advance();
 		int before = size();
 		Map<Long, Long> waiting = new LinkedHashMap<>();
+		boolean lacksMemory = this.range.memory().isNearlySpent();
 		this.inLedger.forEach((digest, party) -> {
 			if (party.records().size() >= MIN_RECORDS) {
 				waiting.put(digest, party.records().values().stream().filter(DeferredParties::waitsForItsTurn).count());
+			}
+			// The memory can be full before any party has many records in it.
+			if (lacksMemory && isStalled(party.records().firstEntry().getValue())) {
+				waiting.merge(digest, (long) MIN_RECORDS, Math::max);
 			}
 		});
 		List<Map.Entry<Long, Long>> largestFirst = new ArrayList<>(waiting.entrySet());
@@ -210,6 +224,11 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 		DeliveryState state = delivery.state();
 		return state == DeliveryState.QUEUED || (state == DeliveryState.WAITING
 				&& delivery.waitsUntil() == Delivery.NOT_KNOWN && !delivery.awaitsResult());
+	}
+
+	/** Whether a record waits for its tenant, which may take hours. */
+	private static boolean isStalled(Delivery delivery) {
+		return delivery.isParkedFor(WaitReason.OUTAGE) || delivery.isHeldForTenant();
 	}
 
 	private boolean hasSpaceFor(long digest, long waiting) {
@@ -289,27 +308,61 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 	/**
 	 * Divides the space in the commit equally. What a party does not need goes to the
 	 * others. The few records of a party that is held hardly finish out of order, so they
-	 * take none.
+	 * take none. The parties that run keep a quarter, however many others wait for retries.
 	 */
 	private void share(long nowNanos) {
 		double decay = Math.exp(-Math.max(0, nowNanos - this.sharedNanos) / NANOS_PER_SECOND);
 		this.sharedNanos = nowNanos;
 		List<PartyBacklog> modestFirst = new ArrayList<>(all());
 		modestFirst.forEach((backlog) -> backlog.measure(decay));
+		countReserve();
 		if (this.range.suspects().exist()) {
 			modestFirst.forEach(PartyBacklog::wantAll);
 		}
 		modestFirst.sort(Comparator.comparingInt(PartyBacklog::wantedShare));
-		int left = unitsOfDispatched();
+		Map<Boolean, List<PartyBacklog>> byRunning = modestFirst.stream()
+			.collect(Collectors.partitioningBy(PartyBacklog::isRunning));
+		List<PartyBacklog> running = Objects.requireNonNull(byRunning.get(true));
+		int units = unitsOfDispatched();
+		int forOthers = units - Math.min(units / 4, running.stream().mapToInt(PartyBacklog::wantedShare).sum());
+		divide(running, units - Math.min(forOthers, divide(Objects.requireNonNull(byRunning.get(false)), forOthers)));
+		this.totalShare = modestFirst.stream().mapToLong(PartyBacklog::share).sum();
+		this.runningShare = running.stream().mapToLong(PartyBacklog::share).sum();
+	}
+
+	/** Returns the units that these parties take. */
+	private static int divide(List<PartyBacklog> modestFirst, int units) {
+		int left = units;
 		int parties = modestFirst.size();
-		this.totalShare = 0;
 		for (PartyBacklog backlog : modestFirst) {
 			backlog
 				.setShare(backlog.isHeld() ? backlog.wantedShare() : Math.min(left / parties, backlog.wantedShare()));
 			left -= backlog.isHeld() ? 2 * backlog.open().ranges() : backlog.share();
 			parties--;
-			this.totalShare += backlog.share();
 		}
+		return units - left;
+	}
+
+	/**
+	 * Each party keeps a few records dispatched, even if it is held for days. Those of many
+	 * parties would spend the memory, and stop all others of the partition.
+	 */
+	private void countReserve() {
+		setReserve(all().stream().mapToLong(PartyBacklog::waitingBytes).sum());
+	}
+
+	private void setReserve(long waitingBytes) {
+		this.range.memory().moveToReserve(waitingBytes - this.inReserve);
+		this.inReserve = waitingBytes;
+	}
+
+	/** The dispatched records whose content is not needed soon. */
+	public List<Delivery> stalled() {
+		return all().stream()
+			.flatMap((backlog) -> backlog.open().records().values().stream())
+			.filter((delivery) -> !delivery.isDropped()
+					&& (isStalled(delivery) || delivery.isParkedFor(WaitReason.RETRY)))
+			.toList();
 	}
 
 	/** The units that the commit has for the dispatched records of all parties. */
@@ -358,9 +411,13 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 		}
 	}
 
-	/** Each party has the memory in the proportion of its space in the commit. */
+	/**
+	 * Each party has the memory in the proportion of its space in the commit. Those that
+	 * run lose none to the others, which hardly use it.
+	 */
 	private long bytesOf(PartyBacklog backlog) {
-		return this.bytes * backlog.share() / Math.max(this.totalShare, backlog.share());
+		return this.bytes * backlog.share()
+				/ Math.max(backlog.isRunning() ? this.runningShare : this.totalShare, backlog.share());
 	}
 
 	/** Two records always fit, so that an outage pause has one that it has not tried. */
@@ -385,6 +442,7 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 	@Override
 	public void close() {
 		all().forEach((backlog) -> backlog.limitReadAhead(0));
+		setReserve(0);
 	}
 
 	@Override

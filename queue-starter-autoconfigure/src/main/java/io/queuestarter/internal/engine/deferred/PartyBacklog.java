@@ -72,7 +72,12 @@ public final class PartyBacklog extends BacklogInLog {
 	/** The {@linkplain OpenOffsets#units space} in the commit that they may take. */
 	private int share = MIN_DISPATCHED;
 
+	private boolean isRunning;
+
 	private long runningBytes;
+
+	/** The content of its dispatched records that do not run. */
+	private long waitingBytes;
 
 	/** Number of exchanges since a record has succeeded. */
 	private int exchanges;
@@ -139,6 +144,11 @@ public final class PartyBacklog extends BacklogInLog {
 	/** The memory of its records that do not run. */
 	long bytes() {
 		return Math.max(0, this.open.bytes() - this.runningBytes) + this.readAheadBytes;
+	}
+
+	/** The content of its dispatched records that waited when it was last measured. */
+	long waitingBytes() {
+		return this.waitingBytes;
 	}
 
 	long readAheadBytes() {
@@ -249,14 +259,17 @@ public final class PartyBacklog extends BacklogInLog {
 		int paused = 0;
 		boolean isInPause = false;
 		this.runningBytes = 0;
+		this.waitingBytes = 0;
 		for (Delivery delivery : this.open.records().values()) {
 			DeliveryState state = delivery.state();
 			isInPause |= isPaused(delivery);
 			if (state == DeliveryState.IN_FLIGHT || state == DeliveryState.COPYING || delivery.awaitsResult()) {
 				running++;
 				this.runningBytes += RECORD_BYTES + (long) delivery.size();
+				continue;
 			}
-			else if (isPausedAfterAttempt(delivery)) {
+			this.waitingBytes += (delivery.record() != null) ? delivery.size() : 0;
+			if (isPausedAfterAttempt(delivery)) {
 				paused++;
 			}
 			else if (delivery.isBegun() || (state != DeliveryState.QUEUED && !isPaused(delivery))) {
@@ -264,6 +277,7 @@ public final class PartyBacklog extends BacklogInLog {
 			}
 		}
 		this.recentlyEnded *= decay;
+		this.isRunning = !isInPause && running + (int) this.recentlyEnded > delayed;
 		// What runs in a pause is a trial.
 		this.wanted = MIN_DISPATCHED + 2 * (int) this.recentlyEnded + delayed
 				+ (isInPause ? Math.min(running + paused, MIN_DISPATCHED) : 2 * running);
@@ -276,6 +290,11 @@ public final class PartyBacklog extends BacklogInLog {
 
 	private static boolean isPausedAfterAttempt(Delivery delivery) {
 		return delivery.isBegun() && isPaused(delivery);
+	}
+
+	@Override
+	boolean isRunning() {
+		return this.isRunning;
 	}
 
 	/** Whether it wants only the few records of a party that is held. */

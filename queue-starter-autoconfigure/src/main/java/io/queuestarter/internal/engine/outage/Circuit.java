@@ -110,10 +110,10 @@ public final class Circuit {
 		// It counts during a pause of all, too, which another tenant may soon end.
 		boolean isEnabled = this.ofAll.canPause() || isPaused();
 		if (tenant != null && call.isOutage() && isEnabled && this.pausesTenants.getAsBoolean()) {
-			OutagePause own = call.isFirst() ? this.ofTenants.findOrCreate(tenant, call.endedNanos())
+			OutagePause own = call.isFirstHere() ? this.ofTenants.findOrCreate(tenant, call.endedNanos())
 					: this.ofTenants.find(tenant);
 			if (own != null) {
-				own.failed(call, traffic, List::of, (other) -> false);
+				own.failed(call.forTenant(), traffic, List::of, (other) -> false);
 			}
 		}
 	}

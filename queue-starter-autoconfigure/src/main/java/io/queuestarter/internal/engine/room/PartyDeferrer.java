@@ -30,6 +30,9 @@ record PartyDeferrer(SidePartition side, BooleanSupplier mayDefer) implements Ba
 				isMoving |= this.side.moveIfPossible(delivery, nowNanos);
 			}
 		}
+		if (range.memory().queueBytes().overflowsReserve()) {
+			this.side.selector().dropStalled(parties.stalled());
+		}
 		return this.side.makeRoom(range, nowNanos) || isMoving;
 	}
 

@@ -54,6 +54,14 @@ record RefetchSelector(List<Lane> lanes, Blockers blockers, Refetcher refetcher,
 		return hasDropped;
 	}
 
+	/** Drops records of deferred backlogs, which have no place in the window. */
+	void dropStalled(List<Delivery> records) {
+		for (Delivery delivery : records) {
+			delivery.forgetAttempt();
+			this.refetcher.drop(delivery, false);
+		}
+	}
+
 	/**
 	 * An ordered side partition must not widen its window, because its scheduled records
 	 * do not run in the order of their offsets.

@@ -6,6 +6,7 @@ import java.util.Objects;
 
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.FailedAttempts;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
@@ -61,8 +62,11 @@ final class ServiceHealth {
 
 	private final Holding holding;
 
+	private final TimeSource time;
+
 	ServiceHealth(Dispatcher<Delivery> dispatcher, ConcurrencyLimit concurrencyLimit, Refusals refusals,
-			Holding holding) {
+			Holding holding, TimeSource time) {
+		this.time = time;
 		this.holding = holding;
 		this.dispatcher = dispatcher;
 		this.concurrencyLimit = concurrencyLimit;
@@ -299,10 +303,13 @@ final class ServiceHealth {
 		attempt.circuit().failed(callOf(attempt, failure, isFirst, nowNanos), trafficOf(attempt));
 	}
 
-	private static FailedCall callOf(Attempt attempt, AttemptFailure failure, boolean isFirst, long nowNanos) {
+	private FailedCall callOf(Attempt attempt, AttemptFailure failure, boolean isFirst, long nowNanos) {
 		boolean isOutage = failure.isRefusal() || failure.kind() == Kind.OUTAGE || failure.kind() == Kind.TIMEOUT;
-		return new FailedCall(attempt.startedNanos(), nowNanos, failure.error(), isOutage, isFirst,
-				attempt.delivery().tenantOrNull());
+		Delivery delivery = attempt.delivery();
+		boolean isFirstHere = isFirst || (!delivery.hasFailed() && delivery.failedAttempts().hasOutage()
+				&& delivery.range().isFromEarlierAssignment(delivery, this.time));
+		return new FailedCall(attempt.startedNanos(), nowNanos, failure.error(), isOutage, isFirst, isFirstHere,
+				delivery.tenantOrNull());
 	}
 
 	private Traffic trafficOf(Attempt attempt) {

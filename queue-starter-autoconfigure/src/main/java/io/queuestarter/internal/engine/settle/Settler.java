@@ -99,7 +99,7 @@ public final class Settler implements AttemptResultListener {
 				this.interventions, routes, outcomes, new FailureLog(queue, time::nanoTime), time);
 		this.listenerDecisions = new ListenerDecisions(this.applier, records, parkedRecords, outcomes);
 		this.refusals = new Refusals(dispatcher, concurrencyLimit, parkedRecords.scopeLimits());
-		this.health = new ServiceHealth(dispatcher, concurrencyLimit, this.refusals, rule.holding());
+		this.health = new ServiceHealth(dispatcher, concurrencyLimit, this.refusals, rule.holding(), time);
 		this.failureHandler = new FailureHandler(rule, this.health, concurrencyLimit, this.refusals, records,
 				this.listenerDecisions, this.tenantFailures, time);
 		this.slowRecords = new SlowRecordWatch(dispatcher, time);

@@ -65,7 +65,7 @@ class CircuitsTests {
 		this.clock.advance(Duration.ofMillis(1));
 		circuit.succeeded(null, now(), now());
 		for (int failure = 0; failure < 250; failure++) {
-			circuit.failed(new FailedCall(before, now(), DOWN, true, true, null), this.traffic);
+			circuit.failed(new FailedCall(before, now(), DOWN, true, true, true, null), this.traffic);
 		}
 		fail(circuit, 49, true);
 		assertThat(circuit.isPaused()).isFalse();
@@ -260,7 +260,7 @@ class CircuitsTests {
 
 		circuit.succeeded(null, SECOND, 2 * SECOND);
 		for (int failure = 0; failure < 9; failure++) {
-			circuit.failed(new FailedCall(SECOND, 2 * SECOND, DOWN, true, true, null), this.traffic);
+			circuit.failed(new FailedCall(SECOND, 2 * SECOND, DOWN, true, true, true, null), this.traffic);
 		}
 
 		assertThat(circuit.isPaused()).isTrue();
@@ -281,7 +281,7 @@ class CircuitsTests {
 		});
 		Circuit circuit = circuits(null).of(null);
 		Thread hanging = new Thread(
-				() -> circuit.failed(new FailedCall(SECOND, 2 * SECOND, DOWN, true, true, null), this.traffic));
+				() -> circuit.failed(new FailedCall(SECOND, 2 * SECOND, DOWN, true, true, true, null), this.traffic));
 		hanging.start();
 		assertThat(hangs.await(30, TimeUnit.SECONDS)).isTrue();
 
@@ -330,7 +330,7 @@ class CircuitsTests {
 
 	private void fail(Circuit circuit, int times, boolean isOutage) {
 		for (int i = 0; i < times; i++) {
-			circuit.failed(new FailedCall(now(), now(), DOWN, isOutage, true, null), this.traffic);
+			circuit.failed(new FailedCall(now(), now(), DOWN, isOutage, true, true, null), this.traffic);
 		}
 	}
 

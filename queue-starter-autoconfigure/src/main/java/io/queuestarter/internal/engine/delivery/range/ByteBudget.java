@@ -26,6 +26,9 @@ public final class ByteBudget {
 
 	private final AtomicLong held = new AtomicLong();
 
+	/** The held bytes that count against the reserve instead of the limit. */
+	private final AtomicLong inReserve = new AtomicLong();
+
 	private final AtomicLong blocks = new AtomicLong();
 
 	/**
@@ -68,7 +71,27 @@ public final class ByteBudget {
 
 	/** Whether a fraction of the limit, such as 0.9, is reached. */
 	boolean isSpent(double fraction) {
-		return this.held.get() >= limit() * fraction;
+		return counted(this.held.get()) >= limit() * fraction;
+	}
+
+	/** Half of the reserve remains for large records. */
+	private long counted(long bytes) {
+		long exempt = this.inReserve.get();
+		return (exempt > 0) ? bytes - Math.min(exempt, reserve() / 2) : bytes;
+	}
+
+	/** Whether more bytes were moved to the reserve than it takes. */
+	public boolean overflowsReserve() {
+		return this.inReserve.get() > reserve() / 2;
+	}
+
+	private long reserve() {
+		return Math.min(RESERVE, this.heapShare.getAsLong() / 2);
+	}
+
+	/** Changes the held bytes that count against the reserve instead of the limit. */
+	void moveToReserve(long bytes) {
+		this.inReserve.addAndGet(bytes);
 	}
 
 	/**
@@ -76,7 +99,7 @@ public final class ByteBudget {
 	 * less. Even a partition without unsettled records may then add only a small record.
 	 */
 	public boolean isReserveSpent() {
-		return this.held.get() - limit() >= Math.min(RESERVE, this.heapShare.getAsLong() / 2);
+		return this.held.get() - limit() >= reserve();
 	}
 
 	/** The bytes that are held. */
@@ -89,7 +112,7 @@ public final class ByteBudget {
 	}
 
 	void release(int bytes) {
-		long remaining = this.held.addAndGet(-bytes);
+		long remaining = counted(this.held.addAndGet(-bytes));
 		long currentLimit = limit();
 		if (remaining < currentLimit && remaining + bytes >= currentLimit) {
 			this.belowLimitListener.run();

@@ -1,11 +1,14 @@
 package io.queuestarter.internal.engine.delivery.range;
 
+import java.util.Objects;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.context.RecordContext;
@@ -28,6 +31,8 @@ import io.queuestarter.internal.engine.ledger.PartitionLedger;
  * says otherwise.
  */
 public final class PartitionRange {
+
+	private static final long READING_STARTS_MILLIS = 5_000;
 
 	private final TopicPartition partition;
 
@@ -57,6 +62,9 @@ public final class PartitionRange {
 
 	/** Consumer thread only; see {@link #isInTheWay()}. */
 	private boolean isInTheWay;
+
+	/** Set once by the consumer thread, before the first record is dispatched. */
+	private @Nullable Long firstAdmittedNanos;
 
 	private final ScheduledMoves scheduledMoves = new ScheduledMoves();
 
@@ -165,7 +173,7 @@ public final class PartitionRange {
 	 */
 	public Delivery admit(ConsumerRecord<byte[], byte[]> record, RecordContext context, long nowNanos) {
 		int size = RangeMemory.sizeOf(record);
-		Delivery delivery = new Delivery(this, record, context, size, nowNanos);
+		Delivery delivery = newDelivery(record, context, size, nowNanos);
 		delivery.sequence = this.ledger.append(record.offset(), delivery);
 		this.memory.take(size);
 		this.outstanding.incrementAndGet(counterOf(delivery));
@@ -177,12 +185,30 @@ public final class PartitionRange {
 	 * backlog tracks it. Consumer thread only.
 	 */
 	public Delivery admitOutsideLedger(ConsumerRecord<byte[], byte[]> record, RecordContext context, long nowNanos) {
-		Delivery delivery = new Delivery(this, record, context, RangeMemory.sizeOf(record), nowNanos);
+		Delivery delivery = newDelivery(record, context, RangeMemory.sizeOf(record), nowNanos);
 		delivery.trackByKey();
 		this.memory.take(delivery.size());
 		this.outstanding.incrementAndGet(counterOf(delivery));
 		this.outstandingInBacklogs.incrementAndGet();
 		return delivery;
+	}
+
+	private Delivery newDelivery(ConsumerRecord<byte[], byte[]> record, RecordContext context, int size,
+			long nowNanos) {
+		if (this.firstAdmittedNanos == null) {
+			this.firstAdmittedNanos = nowNanos;
+		}
+		return new Delivery(this, record, context, size, nowNanos);
+	}
+
+	/**
+	 * Whether one of its records was written well before this assignment had read any. The
+	 * first copies of this instance are a little older, because they start the reading.
+	 */
+	public boolean isFromEarlierAssignment(Delivery delivery, TimeSource time) {
+		long ageMillis = time.brokerNow().toEpochMilli() - delivery.timestamp();
+		return ageMillis - READING_STARTS_MILLIS > TimeUnit.NANOSECONDS
+			.toMillis(time.nanoTime() - Objects.requireNonNull(this.firstAdmittedNanos));
 	}
 
 	/**

@@ -41,6 +41,15 @@ public final class RangeMemory {
 		this.queueBudget.release(bytes);
 	}
 
+	/**
+	 * Lets held bytes count against the reserves instead of the limits, so that they keep
+	 * no other record from being read. A negative number takes that back.
+	 */
+	public void moveToReserve(long bytes) {
+		this.queueBudget.moveToReserve(bytes);
+		this.rangeBudget.moveToReserve(bytes);
+	}
+
 	/** The budget of this range alone. */
 	public ByteBudget bytes() {
 		return this.rangeBudget;
