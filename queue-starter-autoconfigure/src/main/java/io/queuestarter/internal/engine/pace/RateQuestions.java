@@ -2,6 +2,7 @@ package io.queuestarter.internal.engine.pace;
 
 import java.util.HashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SequencedSet;
@@ -30,7 +31,7 @@ final class RateQuestions {
 
 	private static final long REPEAT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-	/** Longest wait for a first answer. A call that takes longer counts as hanging. */
+	/** A call that takes longer counts as hanging. */
 	private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
 	/** Fewer than a usual connection pool has, because the bean may query a database. */
@@ -68,9 +69,13 @@ final class RateQuestions {
 	@GuardedBy("this")
 	private int workers;
 
-	/** Number of calls that hung at the last look. */
+	/** When a call last returned. */
 	@GuardedBy("this")
-	private int hanging;
+	private long returnedNanos;
+
+	/** Whether no further call could be expected to return at the last look. */
+	@GuardedBy("this")
+	private boolean isStuck;
 
 	@GuardedBy("this")
 	private boolean isTurnOfRepeats;
@@ -85,6 +90,7 @@ final class RateQuestions {
 		this.threads = threads;
 		this.time = time;
 		this.onAnswers = onAnswers;
+		this.returnedNanos = time.nanoTime();
 		this.failures = new LogLimit(time::nanoTime);
 	}
 
@@ -99,7 +105,9 @@ final class RateQuestions {
 		if ((last == null || nowNanos - last >= REPEAT_NANOS) && !this.running.containsKey(budget.tenant)) {
 			((last != null) ? this.repeats : this.firstQuestions).add(budget);
 		}
-		if (budget.answer == null && (nowNanos - budget.createdNanos >= PATIENCE_NANOS || this.hanging >= MAX_CALLS)) {
+		// A tenant that has not been asked yet may be held, so it waits for its turn.
+		Long since = this.running.get(budget.tenant);
+		if (budget.answer == null && (this.isStuck || (since != null && nowNanos - since >= PATIENCE_NANOS))) {
 			failed(budget, "it has not answered in time");
 		}
 	}
@@ -116,12 +124,14 @@ final class RateQuestions {
 	 */
 	void startWorker(long nowNanos) {
 		synchronized (this) {
-			this.hanging = (int) this.running.values()
+			List<Long> hanging = this.running.values()
 				.stream()
 				.filter((since) -> nowNanos - since >= PATIENCE_NANOS)
-				.count();
+				.toList();
+			this.isStuck = hanging.size() >= MAX_THREADS
+					|| hanging.stream().filter((since) -> since - this.returnedNanos >= 0).count() >= MAX_CALLS;
 			if ((this.firstQuestions.isEmpty() && this.repeats.isEmpty())
-					|| this.workers >= Math.min(MAX_THREADS, MAX_CALLS + this.hanging)) {
+					|| this.workers >= Math.min(MAX_THREADS, MAX_CALLS + hanging.size())) {
 				return;
 			}
 			this.workers++;
@@ -181,6 +191,7 @@ final class RateQuestions {
 		finally {
 			synchronized (this) {
 				this.running.remove(budget.tenant);
+				this.returnedNanos = this.time.nanoTime();
 			}
 		}
 	}

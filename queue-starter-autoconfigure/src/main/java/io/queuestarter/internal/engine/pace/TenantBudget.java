@@ -44,15 +44,12 @@ final class TenantBudget {
 	/** Volatile; null while the application's first answer is awaited. */
 	volatile @Nullable Answer answer;
 
-	final long createdNanos;
-
 	private final AtomicReference<Balance> balance;
 
 	TenantBudget(String tenant, long nowNanos) {
 		this.tenant = tenant;
 		this.key = TenantLoans.keyOf(tenant);
 		this.activeNanos = nowNanos;
-		this.createdNanos = nowNanos;
 		this.balance = new AtomicReference<>(new Balance(1, nowNanos, 0, 0));
 	}
 

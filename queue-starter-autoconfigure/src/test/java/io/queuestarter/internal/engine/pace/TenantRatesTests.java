@@ -2,6 +2,7 @@ package io.queuestarter.internal.engine.pace;
 
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
@@ -82,6 +83,53 @@ class TenantRatesTests {
 		}
 		assertThat(pace("hangs")).isEqualTo(new TenantPace(2.0, null));
 		assertThat(this.threads).as("it is not asked twice at a time").isEmpty();
+	}
+
+	@Test
+	void tenantWaitsForItsTurnWhileASlowBeanAnswersOthers() {
+		List<String> tenants = IntStream.range(0, 20).mapToObj((number) -> "held" + number).toList();
+		List<TenantHold> holds = new ArrayList<>();
+		create(2.0, (queue, tenant) -> {
+			if (tenants.stream().anyMatch((each) -> pace(each).hold() != TenantHold.ZERO_RATE)) {
+				tenants.forEach((each) -> holds.add(pace(each).hold()));
+				pass(2_000);
+			}
+			return 0;
+		});
+		tenants.forEach(this::pace);
+		pass(100);
+
+		this.threads.remove().run();
+
+		assertThat(holds).hasSizeGreaterThan(20 * 10 / 2).containsOnly(TenantHold.UNKNOWN_RATE, TenantHold.ZERO_RATE);
+	}
+
+	@Test
+	void beanThatHangsForAllHoldsNoTenantForLong() {
+		List<TenantPace> paces = new ArrayList<>();
+		List<String> tenants = IntStream.range(0, 20).mapToObj(String::valueOf).toList();
+		create(2.0, (queue, tenant) -> {
+			if (paces.isEmpty()) {
+				pass(100);
+				// Further calls begin within this one, and the last outlasts the patience.
+				if (!this.threads.isEmpty()) {
+					this.threads.remove().run();
+					return 7;
+				}
+				for (int second = 0; second < 12; second++) {
+					tenants.forEach(this::pace);
+					pass(1_000);
+				}
+				tenants.forEach((each) -> paces.add(pace(each)));
+			}
+			return 7;
+		});
+		tenants.forEach(this::pace);
+		pass(100);
+
+		this.threads.remove().run();
+
+		assertThat(paces).hasSize(20).containsOnly(new TenantPace(2.0, null));
 	}
 
 	@Test
