@@ -1,10 +1,13 @@
 package io.queuestarter.internal.engine.deferred;
 
-/** A reason not to defer a key. */
+/** A reason not to defer a key, tenant or lane. */
 public enum DeferralObstacle {
 
 	/** The commit has no room for all keys that are failing or busy. */
 	TOO_MANY_KEYS,
+
+	/** The commit of a side partition has no room for all tenants and lanes that wait. */
+	TOO_MANY_PARTIES,
 
 	/** See {@link DeferralObstacles#hasFinishedOutOfTurn}. */
 	FINISHED_OUT_OF_TURN,

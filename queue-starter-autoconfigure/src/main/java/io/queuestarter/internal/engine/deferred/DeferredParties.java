@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
@@ -97,6 +98,8 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 	private long runningShare;
 
 	private long sharedNanos;
+
+	private boolean hasRefused;
 
 	/**
 	 * Creates the table of a partition that has just been assigned.
@@ -192,6 +195,7 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 	 * @return whether it has deferred any
 	 */
 	public boolean deferWhile(BooleanSupplier needsRoom) {
+		this.hasRefused = false;
 		// Which records of a party a former owner has finished there is unknown.
 		if (this.range.ledger().restoredRangesAhead() > 0 || !needsRoom.getAsBoolean()) {
 			return false;
@@ -210,13 +214,44 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 			}
 		});
 		List<Map.Entry<Long, Long>> largestFirst = new ArrayList<>(waiting.entrySet());
+		if (areTooMany(waiting.keySet())) {
+			largestFirst.removeIf((party) -> !Objects.requireNonNull(this.inLedger.get(party.getKey())).isDense());
+		}
 		largestFirst.sort(Map.Entry.<Long, Long>comparingByValue().reversed());
 		for (Map.Entry<Long, Long> party : largestFirst) {
 			if (hasSpaceFor(party.getKey(), party.getValue()) && needsRoom.getAsBoolean()) {
 				defer(party.getKey());
 			}
 		}
+		this.hasRefused = waiting.entrySet()
+			.stream()
+			.filter((party) -> party.getValue() >= MIN_RECORDS)
+			.map((party) -> this.inLedger.get(party.getKey()))
+			.filter(Objects::nonNull)
+			.map((party) -> party.records().lastEntry().getValue())
+			.anyMatch((last) -> last.isDropped() || isStalled(last));
 		return size() > before;
+	}
+
+	/** Whether a slow or stalled party stayed in the window when room was last needed. */
+	public boolean hasRefused() {
+		return this.hasRefused;
+	}
+
+	/**
+	 * Whether the table cannot take all of these parties whose first attempts wait. If their
+	 * records alternate, deferring some would scatter those of the others. These could then
+	 * share no entry of the commit when they are dropped, and the window would end sooner.
+	 */
+	private boolean areTooMany(Set<Long> parties) {
+		return size() + parties.stream()
+			.map((digest) -> Objects.requireNonNull(this.inLedger.get(digest)).records().lastEntry().getValue())
+			.filter((last) -> last.history().attempts() == 0)
+			.count() > capacity();
+	}
+
+	private int capacity() {
+		return (this.range.window().maxKeys() - entriesOfRules()) * 3 / 4;
 	}
 
 	/** A record that waits for its time is better off in the schedule topic. */
@@ -232,7 +267,7 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 	}
 
 	private boolean hasSpaceFor(long digest, long waiting) {
-		int capacity = (this.range.window().maxKeys() - entriesOfRules()) * 3 / 4;
+		int capacity = capacity();
 		OpenOffsets party = Objects.requireNonNull(this.inLedger.get(digest));
 		long ofFinished = Math.min(2L * party.ranges(), party.units(0, party.records().firstKey()));
 		return size() < capacity && waiting >= ((size() < capacity * 3 / 4) ? MIN_RECORDS : MANY_RECORDS)

@@ -18,6 +18,8 @@ import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.RangeMemory;
+import io.queuestarter.internal.engine.dispatch.Obstacle;
+import io.queuestarter.internal.engine.dispatch.TaskQueue;
 
 /**
  * The <em>dropped</em> records of one lane and tenant in one partition: unsettled records
@@ -148,9 +150,22 @@ final class RefetchQueue {
 			return !this.range.memory().bytes().isReserveSpent();
 		}
 		Delivery first = this.wanted.peek();
+		if (first != null && wouldWaitWithAnEntry(first)) {
+			return false;
+		}
 		return this.ready.isBelow(allowance) && !this.range.memory().bytes().isReserveSpent() && (first == null
 				|| (this.range.window().mayFetch(first.offset(), this.ready.records.size() < MIN_RECORDS_PER_FETCH)
 						&& (this.retryMemory == null || this.retryMemory.allows(first))));
+	}
+
+	/**
+	 * Whether a record would only wait for its tenant's rate, and meanwhile take scarce commit
+	 * metadata from those that could run.
+	 */
+	private boolean wouldWaitWithAnEntry(Delivery delivery) {
+		TaskQueue<Delivery> queue = delivery.queue();
+		return queue != null && queue.holdOfTenant(delivery) == Obstacle.TENANT_RATE && !delivery.hasRestoreAction()
+				&& this.range.window().isMetadataHalfFull();
 	}
 
 	/**

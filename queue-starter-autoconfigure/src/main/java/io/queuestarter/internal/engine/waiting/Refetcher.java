@@ -3,6 +3,7 @@ package io.queuestarter.internal.engine.waiting;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -373,6 +374,7 @@ public final class Refetcher implements RereadClient {
 		public void read(long from, Deque<ConsumerRecord<byte[], byte[]>> records, long end, long nowNanos) {
 			int keys = Refetcher.this.queues.values().stream().mapToInt(RefetchQueue::keys).sum();
 			this.queue.setBytesPerKey(allowance().divide(keys).bytes());
+			serveOthers(records);
 			int compacted = 0;
 			this.offered = from;
 			while (!records.isEmpty() && !this.isFull) {
@@ -390,6 +392,31 @@ public final class Refetcher implements RereadClient {
 						"{} has changed since it was first read, and keeps waiting. Either its log was "
 								+ "truncated, or a consumer interceptor changes records in a different way each time",
 						first);
+			}
+		}
+
+		/**
+		 * Gives the other queues of the range the next record that each wants, or thousands
+		 * of tenants would each need a fetch of their own.
+		 */
+		private void serveOthers(Deque<ConsumerRecord<byte[], byte[]>> records) {
+			Map<Long, RefetchQueue> byOffset = new HashMap<>();
+			for (Key key : Refetcher.this.wanting.getOrDefault(range().partition(), List.of())) {
+				RefetchQueue other = Objects.requireNonNull(Refetcher.this.queues.get(key));
+				Delivery first = (other != this.queue && key.range() == range() && !key.isOfFollowers())
+						? other.firstWanted() : null;
+				if (first != null) {
+					byOffset.put(first.offset(), other);
+				}
+			}
+			if (byOffset.isEmpty()) {
+				return;
+			}
+			for (ConsumerRecord<byte[], byte[]> record : records) {
+				RefetchQueue other = byOffset.get(record.offset());
+				if (other != null && other.canRestoreNext(Refetcher.this.allowancePerQueue)) {
+					other.offer(record, Refetcher.this.allowancePerQueue);
+				}
 			}
 		}
 

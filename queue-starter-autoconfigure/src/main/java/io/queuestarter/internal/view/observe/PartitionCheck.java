@@ -110,9 +110,11 @@ final class PartitionCheck {
 					"watermark does not move; " + cause(view) + consequence(view, isOrdered)));
 		}
 		DeferralObstacle refusal = view.deferred().refusal();
-		if (refusal != null && view.paused()) {
+		boolean isOfParties = refusal == DeferralObstacle.TOO_MANY_PARTIES;
+		if (refusal != null && view.paused() && (!isOfParties || view.end() > view.next())) {
 			findings.add(finding(Kind.KEYS_BLOCKING, view, view.watermark(), view.unmovedSince(),
-					"failing or busy keys stop the others, because " + reasonOf(refusal)));
+					(isOfParties ? "slow or held tenants stop the backlogs behind them" : "failing or busy keys stop the others")
+							+ ", because " + reasonOf(refusal)));
 		}
 	}
 
@@ -129,6 +131,8 @@ final class PartitionCheck {
 		return switch (refusal) {
 			case TOO_MANY_KEYS ->
 				"there are more than the 64 that a partition can defer, or than a lowered offset.metadata.max.bytes has room for. The partition continues as they finish, or after the action dead-letter-failing-keys or skip-failing-keys. If they share a provider, give it its own queue and group";
+			case TOO_MANY_PARTIES ->
+				"there are more than the about 100 that a side partition can defer. It continues as they finish. Raise their rates, or end backlogs with the action dead-letter-tenant or skip-tenant. To prevent it, let each tenant's records go to one of many partitions";
 			case FINISHED_OUT_OF_TURN ->
 				"a later record of one was skipped or dead-lettered before its turn. Deferring the key would run that record. Finish, skip or dead-letter the earlier records of the key";
 			case FAILED_RECORDS ->

@@ -5,6 +5,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.engine.deferred.DeferralObstacle;
 import io.queuestarter.internal.engine.deferred.DeferredBacklog;
 import io.queuestarter.internal.engine.deferred.DeferredKeys;
+import io.queuestarter.internal.engine.deferred.DeferredParties;
 import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 
@@ -17,7 +18,7 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRange;
  * @param recordsInLog roughly the number of the backlogs' records that were read once,
  * and wait in the log
  * @param from the lowest offset that may hold such a record, or {@link Long#MAX_VALUE}
- * @param refusal why keys that stop the partition are not deferred, or {@code null}
+ * @param refusal why backlogs that stop the partition are not deferred, or {@code null}
  */
 public record DeferredView(int keys, long recordsInLog, long from, @Nullable DeferralObstacle refusal) {
 
@@ -31,8 +32,10 @@ public record DeferredView(int keys, long recordsInLog, long from, @Nullable Def
 					keys.from(), keys.obstacles().current());
 		}
 		BacklogStrategy backlogs = range.backlogs();
-		return backlogs.isEmpty() ? NONE : new DeferredView(0,
-				backlogs.all().stream().mapToLong(BacklogStrategy.Backlog::shownInLog).sum(), backlogs.from(), null);
+		boolean isRefused = backlogs instanceof DeferredParties parties && parties.hasRefused();
+		return (backlogs.isEmpty() && !isRefused) ? NONE
+				: new DeferredView(0, backlogs.all().stream().mapToLong(BacklogStrategy.Backlog::shownInLog).sum(),
+						backlogs.from(), isRefused ? DeferralObstacle.TOO_MANY_PARTIES : null);
 	}
 
 	public boolean hasBacklogs() {
