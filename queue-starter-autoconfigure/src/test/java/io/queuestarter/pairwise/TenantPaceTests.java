@@ -14,10 +14,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.QueueBusyException;
+import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.engine.ledger.AckedSetText;
 import io.queuestarter.internal.engine.ledger.CrashMark;
 import io.queuestarter.internal.engine.pace.TenantHold;
 import io.queuestarter.internal.engine.pace.TenantPace;
+import io.queuestarter.testkit.Cases;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -205,6 +207,58 @@ class TenantPaceTests {
 		quota.calls = 1_000;
 		this.world.run(10_000);
 		assertThat(this.world.trips).allMatch(Trip::isFinished);
+	}
+
+	@Test
+	void delayOfABusyServiceHoldsItsTenantOnAllInstances() {
+		start(this.setup.on(2, 2).withReports());
+		this.world.run(5_000);
+		Quota quota = new Quota(0);
+		quota.refusal = new QueueBusyException(Duration.ofSeconds(40), null);
+		this.world.send(1, (trip, number) -> trip.quota = quota);
+		this.world.run(6_000);
+
+		List<Trip> held = send("a", 10);
+		List<Trip> others = send("b", 10);
+		quota.calls = 1_000;
+		this.world.run(33_000);
+
+		assertThat(held).allMatch((trip) -> trip.starts.isEmpty());
+		assertThat(others).allMatch(Trip::isFinished);
+		this.world.run(3_000);
+		assertThat(held).allMatch(Trip::isFinished);
+	}
+
+	@ParameterizedTest
+	@Cases(value = "200, 150", variants = { "300, 300", "2000, 20" })
+	@Tag("slow")
+	void tenantRunsAtItsRateBehindMoreBacklogsThanCanBeDeferred(int tenants, int each) {
+		this.rates.put("quick", 10);
+		start(withBean().with("dispatch.tenant-rate", "6/m"));
+		this.world.send(tenants * each, (trip, number) -> trip.tenant = "slow" + number % tenants);
+		List<Trip> quick = send("quick", 3_000);
+		this.world.run(20_000);
+
+		assertThat(startsWithin(10_000, quick).getFirst()).isBetween(90L, 105L);
+		int before = this.world.started.size();
+		this.world.run(20_000);
+		assertThat(this.world.started.size() - before).isGreaterThan((200 + 2 * tenants) * 9 / 10);
+	}
+
+	@Test
+	@Tag("slow")
+	void findingNamesTheHeldTenantsThatStopASidePartition() {
+		start(this.setup.withReports().with("dispatch.tenant-rate", "1/h"));
+		this.world.send(100 * 150, (trip, number) -> trip.tenant = "slow" + number / 150);
+		this.world.run(15_000);
+		assertThat(Ledgers.findings(this.world, Finding.Kind.KEYS_BLOCKING)).isEmpty();
+
+		this.world.send(100 * 150, (trip, number) -> trip.tenant = "late" + number / 150);
+		this.world.run(15_000);
+
+		assertThat(Ledgers.findings(this.world, Finding.Kind.KEYS_BLOCKING)).singleElement()
+			.asString()
+			.contains(World.SIDE, "held tenants stop the backlogs behind them");
 	}
 
 	@Test

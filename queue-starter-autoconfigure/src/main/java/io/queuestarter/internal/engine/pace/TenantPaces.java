@@ -1,13 +1,7 @@
 package io.queuestarter.internal.engine.pace;
 
-import java.time.Duration;
-import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Future;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +16,7 @@ import io.queuestarter.internal.engine.dispatch.TenantGate;
 
 /**
  * Holds the tenants of one lane in its dispatcher: for the {@link TenantRates} of the
- * queue, and for the delays that their busy services have asked for. Held records stay
+ * queue, and for their {@link TenantDelays}. Held records stay
  * queued, so they take neither a slot nor an attempt. <em>Thread-safe.</em>
  */
 public final class TenantPaces implements TenantGate<Delivery> {
@@ -31,21 +25,14 @@ public final class TenantPaces implements TenantGate<Delivery> {
 
 	private final TenantRates rates;
 
-	private final Dispatcher<Delivery> dispatcher;
-
-	private final ScheduledExecutorService timer;
+	private final TenantDelays delays;
 
 	private final TimeSource time;
 
-	/** When the delay of each busy tenant ends. */
-	private final Map<String, Long> busyUntil = new ConcurrentHashMap<>();
-
-	private TenantPaces(String header, TenantRates rates, Dispatcher<Delivery> dispatcher,
-			ScheduledExecutorService timer, TimeSource time) {
+	private TenantPaces(String header, TenantRates rates, TenantDelays delays, TimeSource time) {
 		this.header = header;
 		this.rates = rates;
-		this.dispatcher = dispatcher;
-		this.timer = timer;
+		this.delays = delays;
 		this.time = time;
 	}
 
@@ -55,7 +42,7 @@ public final class TenantPaces implements TenantGate<Delivery> {
 	 */
 	public static TenantPaces of(Dispatcher<Delivery> dispatcher, String header, TenantRates rates,
 			ScheduledExecutorService timer, TimeSource time) {
-		TenantPaces paces = new TenantPaces(header, rates, dispatcher, timer, time);
+		TenantPaces paces = new TenantPaces(header, rates, new TenantDelays(dispatcher, timer, time), time);
 		dispatcher.gateTenants(paces);
 		rates.add(dispatcher);
 		return paces;
@@ -72,33 +59,16 @@ public final class TenantPaces implements TenantGate<Delivery> {
 		String tenant = Digests.ifLong(name);
 		TenantBudget budget = this.rates.find(tenant);
 		return new TenantPace(this.rates.rateOf(tenant, budget),
-				this.rates.holdOf(tenant, budget, this.busyUntil.containsKey(tenant), this.time.nanoTime()));
+				this.rates.holdOf(tenant, budget, this.delays.holds(tenant), this.time.nanoTime()));
 	}
 
 	/** Whether no tenant has a rate, a pause or a delay. */
 	public boolean areAllFree() {
-		return this.rates.areAllFree() && this.busyUntil.isEmpty();
+		return this.rates.areAllFree() && this.delays.isEmpty();
 	}
 
-	/** Holds a tenant whose service has asked for a delay. A longer hold stays. */
-	public void holdFor(String tenant, Duration delay) {
-		long until = this.time.nanoTime() + delay.toNanos();
-		if (this.busyUntil.merge(tenant, until, (one, other) -> (other - one > 0) ? other : one) != until) {
-			return;
-		}
-		try {
-			Future<?> unused = this.timer.schedule(() -> release(tenant, until), delay.toNanos(), TimeUnit.NANOSECONDS);
-		}
-		catch (RejectedExecutionException ex) {
-			// The application is stopping, so the tenant stays held.
-		}
-		this.dispatcher.recheckTenant(tenant);
-	}
-
-	private void release(String tenant, long until) {
-		if (this.busyUntil.remove(tenant, until)) {
-			this.dispatcher.recheckTenant(tenant);
-		}
+	public TenantDelays delays() {
+		return this.delays;
 	}
 
 	@Override
@@ -108,7 +78,7 @@ public final class TenantPaces implements TenantGate<Delivery> {
 		}
 		long now = this.time.nanoTime();
 		TenantHold hold = this.rates.holdOf(delivery.tenant(), budgetOf(delivery, now),
-				this.busyUntil.containsKey(delivery.tenant()), now);
+				this.delays.holds(delivery.tenant()), now);
 		if (hold == null) {
 			return null;
 		}

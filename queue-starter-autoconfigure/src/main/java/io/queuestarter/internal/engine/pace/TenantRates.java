@@ -240,9 +240,9 @@ public final class TenantRates {
 		return apply() && this.share.getAsDouble() == 0;
 	}
 
-	/** Whether an {@link #exchange} can be useful. */
+	/** Whether the queue has tenants, and other instances read some of their records. */
 	public boolean isDivided() {
-		double own = apply() ? this.share.getAsDouble() : 0;
+		double own = this.dispatchers.isEmpty() ? 0 : this.share.getAsDouble();
 		return own > 0 && own < 1;
 	}
 

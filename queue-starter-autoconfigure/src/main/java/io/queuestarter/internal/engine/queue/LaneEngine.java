@@ -44,6 +44,7 @@ import io.queuestarter.internal.engine.handler.EarlierPasses;
 import io.queuestarter.internal.engine.handler.decode.ContentDecoders;
 import io.queuestarter.internal.engine.handler.pool.PoolUser;
 import io.queuestarter.internal.engine.outage.Circuits;
+import io.queuestarter.internal.engine.pace.TenantDelays;
 import io.queuestarter.internal.engine.pace.TenantDirective;
 import io.queuestarter.internal.engine.pace.TenantPace;
 import io.queuestarter.internal.engine.pace.TenantPaces;
@@ -217,7 +218,7 @@ public final class LaneEngine {
 		this.settler = new Settler(settings.id(), retry.rule(), retry.backoff(), routes, copyWriter, this.dispatcher,
 				this.concurrencyLimit, this.parkedRecords, this.stuckHandlers, this.outcomes, time, fatal);
 		if (this.paces != null) {
-			this.settler.holdTenantsIn(this.paces);
+			this.settler.holdTenantsIn(this.paces.delays());
 		}
 		RecordAge age = new RecordAge(settings.properties().delay(), settings.followsSchedules(), time);
 		MaxAgeRule maxAge = settings.properties().maxAge().isZero() ? null
@@ -403,6 +404,11 @@ public final class LaneEngine {
 	 */
 	public TenantPace paceOf(String tenant) {
 		return (this.paces != null) ? this.paces.of(tenant) : TenantPace.FREE;
+	}
+
+	/** Null without {@code tenant-header}. */
+	public @Nullable TenantDelays tenantDelays() {
+		return (this.paces != null) ? this.paces.delays() : null;
 	}
 
 	public StuckHandlers stuckHandlers() {

@@ -14,7 +14,7 @@ import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
 import io.queuestarter.internal.engine.failure.AttemptFailure;
 import io.queuestarter.internal.engine.outage.Scope;
-import io.queuestarter.internal.engine.pace.TenantPaces;
+import io.queuestarter.internal.engine.pace.TenantDelays;
 import io.queuestarter.internal.engine.waiting.ScopeId;
 import io.queuestarter.internal.engine.waiting.ScopeLimits;
 
@@ -45,7 +45,7 @@ final class Refusals {
 	private final Map<ScopeId, Set<ScopeId>> refusedParts = new ConcurrentHashMap<>();
 
 	/** Volatile; null unless the lane has a {@code tenant-header}. */
-	private volatile @Nullable TenantPaces paces;
+	private volatile @Nullable TenantDelays delays;
 
 	Refusals(Dispatcher<Delivery> dispatcher, ConcurrencyLimit laneLimit, ScopeLimits scopeLimits) {
 		this.dispatcher = dispatcher;
@@ -81,8 +81,8 @@ final class Refusals {
 		return Scope.LANE;
 	}
 
-	void holdTenantsIn(TenantPaces tenantPaces) {
-		this.paces = tenantPaces;
+	void holdTenantsIn(TenantDelays tenantDelays) {
+		this.delays = tenantDelays;
 	}
 
 	/**
@@ -92,7 +92,7 @@ final class Refusals {
 	 * @param concerned the result of {@link #count}
 	 */
 	void holdTenant(Attempt attempt, Scope concerned, Duration delay, long nowNanos) {
-		TenantPaces tenants = this.paces;
+		TenantDelays tenants = this.delays;
 		if (tenants == null) {
 			return;
 		}

@@ -29,7 +29,7 @@ import io.queuestarter.internal.engine.failure.Holding;
 import io.queuestarter.internal.engine.handler.Failures;
 import io.queuestarter.internal.engine.journal.RecordEvent;
 import io.queuestarter.internal.engine.outage.OutagePause;
-import io.queuestarter.internal.engine.pace.TenantPaces;
+import io.queuestarter.internal.engine.pace.TenantDelays;
 import io.queuestarter.internal.engine.waiting.ParkedRecords;
 import io.queuestarter.internal.engine.waiting.Routes;
 
@@ -113,8 +113,8 @@ public final class Settler implements AttemptResultListener {
 	}
 
 	/** Lets a busy service hold its tenant. Call it before the first record. */
-	public void holdTenantsIn(TenantPaces paces) {
-		this.refusals.holdTenantsIn(paces);
+	public void holdTenantsIn(TenantDelays delays) {
+		this.refusals.holdTenantsIn(delays);
 	}
 
 	@Override

@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
@@ -30,7 +31,9 @@ import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.journal.JournalBlock;
 import io.queuestarter.internal.engine.outage.CircuitState;
 import io.queuestarter.internal.engine.pace.RateShare;
+import io.queuestarter.internal.engine.pace.TenantDelays;
 import io.queuestarter.internal.engine.pace.TenantLoans;
+import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.view.observe.DeadLetterWatch;
 import io.queuestarter.internal.view.observe.Doctor;
@@ -196,7 +199,7 @@ public final class Reporter {
 
 	/**
 	 * Whether the next status depends on those of the other instances: they share a rate
-	 * limit, or may want a tenant that this instance does not list.
+	 * limit or tenants, or may want a tenant that this instance does not list.
 	 */
 	boolean needsOtherStatuses() {
 		return this.hasUnlistedTenants || this.queue.lanes().rates().isDivided()
@@ -240,10 +243,13 @@ public final class Reporter {
 
 	/**
 	 * Lends the unused part of a group-wide rate limit to other instances, or borrows
-	 * from them. Call it after their reports were read.
+	 * from them. Also follows the delays of their tenants. Call it after their reports
+	 * were read.
 	 */
 	void exchangeRates() {
 		List<Report> others = this.receivedReports.reports().stream().filter(Report::isFresh).toList();
+		forEachDelays((lane, delays) -> others
+			.forEach((report) -> delays.follow(report.status().tenantDelays().getOrDefault(lane, Map.of()), report.age())));
 		this.tenantLoans = this.queue.lanes()
 			.tenantRates()
 			.exchange(this.instance.run(), others.stream()
@@ -337,9 +343,25 @@ public final class Reporter {
 					.toList(),
 				new Status.Followed(QueueControl.of(own).commands().followed().stream().map(Command::id).toList(),
 						QueueControl.of(own).commands().results(), own.deadLetterPaused(true)),
-				this.rates, this.tenantLoans, this.instance.deadLetters().depth(own), this.instance.deadLetters().age(),
+				this.rates, this.tenantLoans, tenantDelays(), this.instance.deadLetters().depth(own), this.instance.deadLetters().age(),
 				tenants, this.outcomes.recent(), true, StuckCalls.of(own), this.instance.application(), Keys.of(keys),
 				messages.byPosition());
+	}
+
+	private Map<String, Map<String, Long>> tenantDelays() {
+		Map<String, Map<String, Long>> byLane = new LinkedHashMap<>();
+		forEachDelays((lane, delays) -> byLane.put(lane, delays.report()));
+		byLane.values().removeIf(Map::isEmpty);
+		return byLane;
+	}
+
+	private void forEachDelays(BiConsumer<String, TenantDelays> visitor) {
+		for (LaneEngine engine : this.queue.engines()) {
+			TenantDelays delays = engine.tenantDelays();
+			if (delays != null) {
+				visitor.accept(engine.lane(), delays);
+			}
+		}
 	}
 
 	private Status.Load load(List<PartitionView> views) {

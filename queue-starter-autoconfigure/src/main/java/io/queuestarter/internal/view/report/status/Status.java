@@ -33,6 +33,8 @@ import io.queuestarter.internal.view.observe.RecentOutcomes;
  * @param rates its use of each rate limit that the group shares, by the lane that the
  * limit belongs to; the empty name is the queue
  * @param tenantLoans what it lacks and lends of the rates of tenants
+ * @param tenantDelays the milliseconds for which busy services hold its tenants, by lane
+ * and tenant
  * @param deadLetters unresolved dead letters of the group, or {@code null} without a
  * count
  * @param deadLettersAge age of that count
@@ -49,7 +51,8 @@ import io.queuestarter.internal.view.observe.RecentOutcomes;
 public record Status(String instance, QueueState state, Load load, LimitReason limitReason,
 		Map<WaitReason, Integer> waiting, List<Finding> findings, List<String> errors, List<String> outages,
 		Map<String, Integer> sources, List<PartitionStatus> partitions, List<Lane> lanes, Followed commands,
-		Map<String, RateShare.Use> rates, TenantLoans tenantLoans, @Nullable Long deadLetters, Duration deadLettersAge,
+		Map<String, RateShare.Use> rates, TenantLoans tenantLoans,
+		Map<String, Map<String, Long>> tenantDelays, @Nullable Long deadLetters, Duration deadLettersAge,
 		Tenants tenants, RecentOutcomes recent, boolean awaitsCalls, StuckCalls stuckCalls, Application application,
 		Keys keys, Map<String, ErrorMessage> messages) {
 
