@@ -26,7 +26,7 @@ public enum WaitReason {
 	RATE("the rate limit"),
 
 	/**
-	 * The record's tenant already uses the maximum number of slots, or its service has
+	 * The record's tenant already uses all slots that it may have, or its service has
 	 * asked for a delay.
 	 */
 	TENANT("the limit of its tenant"),
