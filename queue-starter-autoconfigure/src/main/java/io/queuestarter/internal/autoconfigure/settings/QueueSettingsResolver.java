@@ -194,7 +194,7 @@ public record QueueSettingsResolver(KafkaQueueProperties properties, Environment
 	private static void normalizeInbox(SettingLookup lookup) {
 		String text = lookup.get("inbox", String.class);
 		Matcher header = INBOX_HEADER.matcher(text);
-		String part = header.matches() ? IdentityRule.HEADER + LenientHeaders.unquoted(header.group(1))
+		String part = header.matches() ? IdentityRule.HEADER + LenientHeaders.bare(header.group(1))
 				: SettingLookup.isNone(text) ? "none" : text.toLowerCase(Locale.ROOT);
 		lookup.require(part.matches("none|record|key|header:.+"), "inbox",
 				"'record', 'key', 'header:' and the name of a header, or 'none'");

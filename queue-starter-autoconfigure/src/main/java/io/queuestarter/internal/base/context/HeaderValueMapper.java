@@ -132,7 +132,7 @@ public final class HeaderValueMapper {
 				return found.iterator().next();
 			}
 			return (this.unknownName != null || !found.isEmpty()) ? this.unknownName
-					: Text.printable(LenientHeaders.unquoted(value));
+					: Text.printable(LenientHeaders.bare(value));
 		}
 		catch (StackOverflowError ex) {
 			// The value is too long for a pattern with repeated alternatives.
@@ -145,7 +145,7 @@ public final class HeaderValueMapper {
 		if (!found.isEmpty()) {
 			return found;
 		}
-		String plain = LenientHeaders.unquoted(value);
+		String plain = LenientHeaders.bare(value);
 		String name = this.namesByValue.get(plain);
 		found = (name != null) ? Set.of(name) : matches(this.patterns, plain);
 		if (found.isEmpty()) {
@@ -172,7 +172,7 @@ public final class HeaderValueMapper {
 	 * {@code load-test}.
 	 */
 	private static String fold(String value) {
-		return LenientHeaders.unquoted(value).toLowerCase(Locale.ROOT).replace('_', '-');
+		return LenientHeaders.bare(value).toLowerCase(Locale.ROOT).replace('_', '-');
 	}
 
 	/**

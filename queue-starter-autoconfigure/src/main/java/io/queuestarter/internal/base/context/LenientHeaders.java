@@ -52,8 +52,8 @@ public final class LenientHeaders {
 
 	/**
 	 * Reads the value of the {@link #last} header with a name, without surrounding spaces
-	 * and quotes. A binary value, such as a number of four bytes, is written as {@code
-	 * 0x000000c8}, so that different values stay different.
+	 * and pairs of quotes. A binary value, such as a number of four bytes, is written as
+	 * {@code 0x000000c8}, so that different values stay different.
 	 * @return the text, or {@code null} if there is no value
 	 */
 	public static @Nullable String text(Headers headers, String name) {
@@ -85,22 +85,51 @@ public final class LenientHeaders {
 		return isBinary;
 	}
 
-	/** Removes the spaces and quotes around a value. */
+	/**
+	 * Removes the spaces and the pairs of quotes around a value. A quote without a
+	 * partner stays, because {@code Kids'} and {@code Kids} may be two tenants.
+	 */
 	public static String unquoted(String value) {
+		return strip(value, true);
+	}
+
+	/**
+	 * Also removes a quote without a partner. Use it for times, for the names of topics
+	 * and headers, and for loose comparisons.
+	 */
+	public static String bare(String value) {
+		return strip(value, false);
+	}
+
+	private static String strip(String value, boolean needsPairs) {
 		int start = 0;
 		int end = value.length();
-		while (start < end && isPadding(value.charAt(start))) {
-			start++;
-		}
-		while (end > start && isPadding(value.charAt(end - 1))) {
-			end--;
+		while (start < end) {
+			char first = value.charAt(start);
+			char last = value.charAt(end - 1);
+			if (isSpace(first) || (isQuote(first) && !needsPairs)) {
+				start++;
+			}
+			else if (isSpace(last) || (isQuote(last) && !needsPairs)) {
+				end--;
+			}
+			else if (isQuote(first) && first == last && end - start > 1) {
+				start++;
+				end--;
+			}
+			else {
+				break;
+			}
 		}
 		return value.substring(start, end);
 	}
 
-	private static boolean isPadding(char character) {
-		return Character.isWhitespace(character) || Character.isSpaceChar(character) || character == '"'
-				|| character == '\'' || character == '\uFEFF';
+	private static boolean isSpace(char character) {
+		return Character.isWhitespace(character) || Character.isSpaceChar(character) || character == '\uFEFF';
+	}
+
+	private static boolean isQuote(char character) {
+		return character == '"' || character == '\'';
 	}
 
 	/** Whether the exact name has a value, so that other spellings do not count. */

@@ -2,7 +2,9 @@ package io.queuestarter.internal.base.context;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.junit.jupiter.api.Test;
@@ -28,6 +30,15 @@ class LenientHeadersTests {
 	@Test
 	void textLosesOnlyItsPadding() {
 		assertThat(text("\"M\u00FCller AG\"\r\n".getBytes(StandardCharsets.UTF_8))).isEqualTo("M\u00FCller AG");
+	}
+
+	@Test
+	void quoteWithoutAPartnerBelongsToTheText() {
+		for (String name : List.of("zed\"", "Kids'", "'t Hooft", "O'Brien \"x\"", "\"a'", "\"")) {
+			assertThat(Stream.of(name, "\uFEFF \"" + name + "\"\u00A0", "' " + name + " '"))
+				.map((value) -> text(value.getBytes(StandardCharsets.UTF_8)))
+				.containsOnly(name);
+		}
 	}
 
 	private static String text(byte[] value) {

@@ -285,7 +285,7 @@ public final class LetterFilter {
 	private static Instant instant(String name, String value) {
 		long millis;
 		try {
-			millis = TimeParser.toMillis(LenientHeaders.unquoted(value));
+			millis = TimeParser.toMillis(LenientHeaders.bare(value));
 		}
 		catch (TimeParser.NoTimeException ex) {
 			throw new InvalidParameterException(name, value,

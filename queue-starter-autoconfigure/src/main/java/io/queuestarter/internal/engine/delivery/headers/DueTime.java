@@ -43,8 +43,9 @@ final class DueTime {
 
 	/** The value as text. A value above the maximum length is cut, and stays invalid. */
 	private static String text(byte @Nullable [] value) {
-		return (value != null) ? LenientHeaders
-			.unquoted(new String(value, 0, Math.min(value.length, MAX_BYTES), StandardCharsets.UTF_8)) : "";
+		return (value != null)
+				? LenientHeaders.bare(new String(value, 0, Math.min(value.length, MAX_BYTES), StandardCharsets.UTF_8))
+				: "";
 	}
 
 	static ConversionException invalid(byte @Nullable [] value, String expected, @Nullable Throwable cause) {

@@ -22,7 +22,7 @@ public final class TopicNames {
 		String[] topics = values.stream()
 			.flatMap((text) -> Stream
 				.of(StringUtils.tokenizeToStringArray(text.strip().replaceAll("^\\[(.*)]$", "$1"), ",; \t\r\n")))
-			.map(LenientHeaders::unquoted)
+			.map(LenientHeaders::bare)
 			.distinct()
 			.toArray(String[]::new);
 		String messageStart = "'topics' of queue '" + definition.id() + "' (method " + definition.methodName() + ") is "
