@@ -139,6 +139,36 @@ class TenantReportTests {
 	}
 
 	@Test
+	void limitedTenantIsReportedBesideManyHeldOnes() {
+		Setup setup = tenants();
+		setup.tenantRate = (queue, tenant) -> tenant.startsWith("held") ? 0 : 1.0 / 3_600;
+		start(setup);
+		hold("limited", TenantState.LIMITED);
+		hold("idle", TenantState.LIMITED);
+		this.world.run(6_000);
+		this.world.send(50, (trip, number) -> {
+			trip.tenant = "held-" + number / 2;
+			trip.partition = number % 2;
+		});
+		this.world.send(60, (trip, number) -> {
+			trip.tenant = (number < 40) ? "limited" : "slow";
+			trip.partition = number % 2;
+		});
+		this.world.run(6_000);
+
+		List<TenantDetail> listed = worst(other(), true).tenants();
+		for (String name : List.of("limited", "slow", "idle")) {
+			long unfinished = this.world.trips.stream()
+				.filter((trip) -> trip.tenant.equals(name) && !trip.isFinished())
+				.count();
+			assertThat(listed).filteredOn((tenant) -> name.equals(tenant.name()))
+				.extracting(TenantDetail::state, TenantDetail::backlog, TenantDetail::atLeast)
+				.containsExactly(tuple((unfinished > 0) ? TenantState.LIMITED : TenantState.IDLE, unfinished, false));
+		}
+		assertThat(listed.getFirst().state()).isEqualTo(TenantState.LIMITED);
+	}
+
+	@Test
 	void backlogIsALowerBoundWhileRecordsAreUnread() {
 		start(tenants().with("buffer.max-records", 20));
 		this.world.operator.pause("");

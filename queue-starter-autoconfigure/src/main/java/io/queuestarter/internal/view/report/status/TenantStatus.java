@@ -67,8 +67,7 @@ public record TenantStatus(String id, String lane, TenantState state, long backl
 	}
 
 	boolean isInTrouble() {
-		return this.state.isHeld() || this.state == TenantState.FAILING || this.error != null
-				|| this.backlog >= LARGE_BACKLOG;
+		return this.state.compareTo(TenantState.LIMITED) <= 0 || this.error != null || this.backlog >= LARGE_BACKLOG;
 	}
 
 	/** Adds the tenant's part on another instance. */

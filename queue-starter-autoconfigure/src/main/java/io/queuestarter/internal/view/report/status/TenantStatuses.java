@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -147,10 +148,16 @@ public final class TenantStatuses {
 		long unlistedRecords = 0;
 		boolean isTroubleCut = false;
 		Set<String> ids = new HashSet<>(toAnswer);
+		// Each instance lists the tenants that have a command, so it needs their figures.
+		Set<String> answered = new LinkedHashSet<>(toAnswer);
+		this.queue.pausesAndLimits()
+			.tenants()
+			.keySet()
+			.forEach((name) -> answered.add(TenantStatus.idOf(this.queue, name)));
 		for (Map.Entry<TenantStatus, Tally> entry : all) {
 			TenantStatus tenant = entry.getKey();
 			TenantFailures.Last failure = entry.getValue().failure;
-			if (listed.size() < (tenant.isInTrouble() ? MAX_LISTED : MIN_LISTED) || ids.contains(tenant.id())) {
+			if (listed.size() < (tenant.isInTrouble() ? MAX_LISTED : MIN_LISTED) || answered.contains(tenant.id())) {
 				listed.add(tenant);
 				if (failure != null) {
 					messages.addOfTenant(failure, tenant.lane(), ids.contains(tenant.id()));
@@ -162,7 +169,7 @@ public final class TenantStatuses {
 			}
 		}
 		return new Tenants(true, listed, all.size() - listed.size(), unlistedRecords, isTroubleCut, this.unread, wanted,
-				toAnswer);
+				List.copyOf(answered));
 	}
 
 	/** The tenants of a lane that have records, or have lately run or failed. */

@@ -8,14 +8,14 @@ import java.util.List;
  * and the others add it to their lists.
  *
  * @param isReported {@code false} for release 7, which reports no backlogs of tenants
- * @param listed the worst tenants and the wanted ones
+ * @param listed the worst tenants and the answered ones
  * @param unlisted number of its other tenants
  * @param unlistedRecords the backlog of those
  * @param isTroubleCut whether some of those are in trouble
  * @param unread number of its unfinished records whose tenant it does not know
  * @param wanted ids of the tenants that operators look for on this instance
- * @param answered the wanted ids of all instances that the list covers; if such a tenant
- * is not listed, this instance has none of its records
+ * @param answered the wanted ids of all instances, and those with a pause or rate of an
+ * operator; if such a tenant is not listed, this instance has none of its records
  */
 public record Tenants(boolean isReported, List<TenantStatus> listed, int unlisted, long unlistedRecords,
 		boolean isTroubleCut, long unread, List<String> wanted, List<String> answered) {
