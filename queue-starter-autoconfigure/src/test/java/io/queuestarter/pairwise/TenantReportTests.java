@@ -182,7 +182,7 @@ class TenantReportTests {
 	}
 
 	@ParameterizedTest
-	@Cases(value = "0", variants = "26000")
+	@Cases(value = "26000", variants = "0")
 	void searchCountsAMovedRecordOnce(int laterRecords) {
 		start(tenants().with("dispatch.tenant-max-in-flight", 5));
 		for (int count : List.of(20, 1_480)) {
@@ -209,6 +209,12 @@ class TenantReportTests {
 		while (steps.getLast().cursor() != null);
 
 		assertThat(steps.stream().mapToLong(RecordSearch.Step::matched).sum()).isEqualTo(1_500);
+		assertThat(steps).flatMap(RecordSearch.Step::hits)
+			.extracting(Hit::position)
+			.doesNotHaveDuplicates();
+		assertThat(steps).flatMap(RecordSearch.Step::hits)
+			.extracting((hit) -> hit.status().state())
+			.doesNotContain(RecordStatus.State.SETTLED);
 		assertThat(steps.getFirst().hits()).hasSize(50)
 			.extracting((hit) -> hit.status().state())
 			.doesNotContain(RecordStatus.State.SETTLED, RecordStatus.State.PROCESSED);

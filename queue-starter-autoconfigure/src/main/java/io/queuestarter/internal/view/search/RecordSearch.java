@@ -97,6 +97,9 @@ public final class RecordSearch {
 	/** Matches in each source partition. They count once its window is finished. */
 	private final Map<TopicPartition, Long> originals = new HashMap<>();
 
+	/** Where the originals are whose copies earlier steps have found and forgotten. */
+	private final Map<TopicPartition, LogSpan> forgotten;
+
 	private long matched;
 
 	private RecordSearch(Queue queue, Query query, SearchCursor cursor, RecordStatusResolver statuses,
@@ -105,6 +108,7 @@ public final class RecordSearch {
 		this.queue = queue;
 		this.query = query;
 		this.cursor = cursor;
+		this.forgotten = new HashMap<>(cursor.forgotten);
 		this.statuses = statuses;
 		this.order = query.isForWaiting()
 				? Comparator.comparing((Hit hit) -> Objects.requireNonNullElse(hit.status().until(), Instant.MIN))
@@ -383,7 +387,7 @@ public final class RecordSearch {
 			if (!isRemembered && !(hasCopy && this.query.isForWaiting())) {
 				this.originals.merge(hit.origin().topicPartition(), 1L, Long::sum);
 			}
-			if (isRemembered || hasCopy) {
+			if (isRemembered || hasCopy || mayHaveForgottenCopy(hit)) {
 				return;
 			}
 		}
@@ -393,6 +397,12 @@ public final class RecordSearch {
 		if (this.hits.size() > MAX_HITS) {
 			this.hits.remove(Collections.max(this.hits.values(), this.order).name());
 		}
+	}
+
+	/** Such an original is not listed, because its copy may still wait. */
+	private boolean mayHaveForgottenCopy(Hit original) {
+		LogSpan span = this.forgotten.get(original.origin().topicPartition());
+		return span != null && span.contains(original.origin().offset()) && original.status().state().isSettled();
 	}
 
 	/** Counts a copy, and notes that its original must not count again. */
@@ -406,7 +416,7 @@ public final class RecordSearch {
 			this.cursor.copies.add(hit.name().hashCode());
 		}
 		else if (source != null && source.contains(hit.origin().offset()) && !hit.isFromOtherTopic()) {
-			this.cursor.forgottenCopies++;
+			this.cursor.forget(hit.origin().topicPartition(), hit.origin().offset());
 		}
 	}
 

@@ -12,6 +12,7 @@ import java.util.TreeMap;
 import org.apache.kafka.common.TopicPartition;
 import org.springframework.util.Assert;
 
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.base.names.Deflated;
 import io.queuestarter.internal.control.browse.search.InvalidParameterException;
@@ -57,6 +58,9 @@ final class SearchCursor {
 	 */
 	long forgottenCopies;
 
+	/** For each source partition, the offsets that include the originals of those. */
+	final Map<TopicPartition, LogSpan> forgotten = new TreeMap<>(Comparator.comparing(TopicPartition::toString));
+
 	/** Number of offsets searched so far. */
 	long scanned;
 
@@ -85,9 +89,7 @@ final class SearchCursor {
 				cursor.copies.add(in.readInt());
 			}
 			for (int left = Math.min(in.readInt(), MAX_PARTITIONS); left > 0; left--) {
-				String topic = in.readUTF();
-				Assert.isTrue(topic.length() <= TopicState.MAX_NAME_LENGTH, "No topic");
-				cursor.positions.put(new TopicPartition(topic, in.readInt()), in.readLong());
+				cursor.positions.put(readPartition(in), in.readLong());
 			}
 			// A text that ends here has no dangerous records.
 			for (int left = (cursor.positions.size() < MAX_PARTITIONS) ? Math.min(in.read(), MAX_DANGEROUS)
@@ -96,6 +98,9 @@ final class SearchCursor {
 			}
 			if (cursor.positions.size() < MAX_PARTITIONS && in.read() >= 0) {
 				cursor.forgottenCopies = Math.max(0, in.readLong());
+				for (int left = Math.min(in.readInt(), MAX_PARTITIONS); left > 0; left--) {
+					cursor.forgotten.put(readPartition(in), new LogSpan(in.readLong(), in.readLong()));
+				}
 				// Reading to the end also makes the stream verify its checksum.
 				Assert.isTrue(in.read() < 0, "Too long");
 			}
@@ -105,6 +110,19 @@ final class SearchCursor {
 			throw new InvalidParameterException("cursor", text,
 					List.of("the nextCursor of an answer to the same query"));
 		}
+	}
+
+	private static TopicPartition readPartition(DataInputStream in) throws IOException {
+		String topic = in.readUTF();
+		Assert.isTrue(topic.length() <= TopicState.MAX_NAME_LENGTH, "No topic");
+		return new TopicPartition(topic, in.readInt());
+	}
+
+	/** Notes the original of a copy that has no room in {@link #copies}. */
+	void forget(TopicPartition partition, long offset) {
+		this.forgottenCopies++;
+		this.forgotten.merge(partition, new LogSpan(offset, offset + 1),
+				(span, added) -> new LogSpan(Math.min(span.start(), offset), Math.max(span.end(), added.end())));
 	}
 
 	/**
@@ -137,9 +155,16 @@ final class SearchCursor {
 				out.writeInt(position);
 			}
 			// Without this part, release 7 can continue the search.
-			if (this.forgottenCopies > 0) {
+			if (!this.forgotten.isEmpty()) {
 				out.write(1);
 				out.writeLong(this.forgottenCopies);
+				out.writeInt(this.forgotten.size());
+				for (Map.Entry<TopicPartition, LogSpan> span : this.forgotten.entrySet()) {
+					out.writeUTF(span.getKey().topic());
+					out.writeInt(span.getKey().partition());
+					out.writeLong(span.getValue().start());
+					out.writeLong(span.getValue().end());
+				}
 			}
 		});
 	}
