@@ -162,13 +162,15 @@ public final class OperationGuard implements OperationInvokerAdvisor {
 		}
 
 		/**
-		 * Finds an unknown, repeated or blank parameter. Blank text is rejected only in
-		 * web requests, because JMX passes all parameters of an operation, with null or
-		 * empty text for missing ones.
+		 * Finds an unknown, repeated, null or blank parameter. Null and blank text are
+		 * rejected only in web requests, because JMX passes all parameters of an
+		 * operation, with null or empty text for missing ones. A null reason widens no
+		 * command, so it counts as missing.
 		 */
 		private @Nullable Problem checkParameters(Map<String, ? extends @Nullable Object> arguments, boolean web) {
 			for (Map.Entry<String, ? extends @Nullable Object> argument : arguments.entrySet()) {
-				if (argument.getValue() == null || argument.getKey().equals(RequestPath.PARAMETER)) {
+				if ((argument.getValue() == null && (!web || argument.getKey().equals("reason")))
+						|| argument.getKey().equals(RequestPath.PARAMETER)) {
 					continue;
 				}
 				if (!this.known.contains(argument.getKey())) {
@@ -177,8 +179,9 @@ public final class OperationGuard implements OperationInvokerAdvisor {
 				if (argument.getValue() instanceof Collection<?> values) {
 					return Problem.invalidParameter(argument.getKey(), values.toString(), List.of("one value"));
 				}
-				if (web && NON_BLANK_PARAMETERS.contains(argument.getKey())
-						&& argument.getValue() instanceof String text && text.trim().isBlank()) {
+				String text = String.valueOf(argument.getValue());
+				if (argument.getValue() == null
+						|| (web && NON_BLANK_PARAMETERS.contains(argument.getKey()) && text.trim().isBlank())) {
 					return Problem.invalidParameter(argument.getKey(), text,
 							List.of("a value; omit the parameter if it does not apply"));
 				}

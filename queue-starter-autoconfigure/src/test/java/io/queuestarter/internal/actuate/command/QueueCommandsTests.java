@@ -1,8 +1,10 @@
 package io.queuestarter.internal.actuate.command;
 
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -28,7 +30,8 @@ class QueueCommandsTests {
 		try (QueueApp app = QueueApp.of(Handler.class)
 			.web()
 			.with("topic", topic)
-			.with("management.endpoints.web.exposure.include", "queues")
+			.with("management.endpoints.web.exposure.include", "queues,queuedlq")
+			.with("management.endpoint.queuedlq.access", "unrestricted")
 			.with("management.endpoint.queues.access", "unrestricted")
 			.with("kafka-queue.security.write-roles", "*")
 			.start()) {
@@ -47,6 +50,13 @@ class QueueCommandsTests {
 			refuse(http, Map.of("action", "pause", "reason", "x", "target", ""), "omit the parameter");
 			refuse(http, Map.of("action", "pause", "reason", "x", "duration", ""), "omit the parameter");
 			refuse(http, Map.of("action", "resume", "target", " "), "omit the parameter");
+			for (String unset : List.of("tenant", "target", "duration")) {
+				refuseNull(http, "queues/billing", Map.of("action", "pause", "reason", "x"), unset);
+				refuseNull(http, "queues/billing", Map.of("action", "resume"), unset);
+				refuseNull(http, "queues/billing/rate", Map.of("value", "5", "reason", "x"), unset);
+			}
+			Stream.of("partition", "lane", "key")
+				.forEach((unset) -> refuseNull(http, "queuedlq/billing", Map.of("action", "merge"), unset));
 			refuse(http, Map.of("action", "skip", "reason", "x"), "a record, such as trips-0@1042");
 			refuse(http, Map.of("action", "skip", "reason", "x", "target", topic + "-0"), "a record, such as");
 			Answer finished = http.post("queues/billing",
@@ -75,6 +85,14 @@ class QueueCommandsTests {
 		Answer answer = http.post("queues/billing", command);
 		assertThat(answer.status()).as(answer.body()).isEqualTo(400);
 		assertThat(answer.body()).contains(allowed.split(", "));
+	}
+
+	private static void refuseNull(Http http, String path, Map<String, Object> others, String unset) {
+		Map<String, Object> command = new HashMap<>(others);
+		command.put(unset, null);
+		Answer answer = http.post(path, command);
+		assertThat(answer.status()).as("%s %s", path, command).isEqualTo(400);
+		assertThat(answer.body()).contains(unset, "omit the parameter");
 	}
 
 	static class Handler {
