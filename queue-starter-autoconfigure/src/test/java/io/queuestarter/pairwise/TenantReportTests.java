@@ -259,6 +259,23 @@ class TenantReportTests {
 		assertThat(verdict(other(), true).partition()).isNull();
 	}
 
+	@ParameterizedTest
+	@Cases(value = "300, paused tenants", variants = "0, the limits of tenants")
+	void verdictBlamesNoRateThatTheQueueLacks(int paused, String cause) {
+		start(tenants().with("ordering", "key"));
+		hold("acme", TenantState.PAUSED);
+		hold("slow", TenantState.LIMITED);
+		this.world.run(6_000);
+		this.world.send(paused + 40, (trip, number) -> {
+			trip.tenant = (number < paused) ? "acme" : "slow";
+			trip.key = trip.tenant + number % 5;
+		});
+		this.world.run(6_000);
+
+		assertThat(verdict(other(), true).text())
+			.endsWith(" behind, mostly because of " + cause + ". Tenant 'acme' is paused by an operator.");
+	}
+
 	@Test
 	void verdictNamesPausedTenantsEvenWithoutRecords() {
 		start(tenants());

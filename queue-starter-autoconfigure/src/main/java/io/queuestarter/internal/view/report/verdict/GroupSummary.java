@@ -45,8 +45,11 @@ public record GroupSummary(Verdict verdict, int instances, boolean complete, Str
 			.min(Comparator.comparing((Report report) -> report.age().plus(report.status().deadLettersAge())))
 			.map((report) -> report.status().deadLetters())
 			.orElse(null);
+		boolean hasRate = queue.engines().stream().anyMatch((lane) -> lane.limits().rate().applies())
+				|| fresh.stream().anyMatch((report) -> !report.status().rates().isEmpty());
 		return new GroupSummary(
-				Verdict.of(group, load, QueueControl.of(queue).commands().pauses(), tenants, deadLetters, namedTopics),
+				Verdict.of(group, load, QueueControl.of(queue).commands().pauses(), tenants, deadLetters, namedTopics,
+						hasRate),
 				fresh.size(), group.isComplete(),
 				Collections.max(fresh, Comparator.comparing(Report::age)).age().toString(), load, deadLetters,
 				group.problem());

@@ -84,6 +84,14 @@ public record GroupTenants(Group group, List<TenantStatus> worstFirst) {
 		return reported(this.group).anyMatch(Tenants::isTroubleCut);
 	}
 
+	/** The backlog of the listed tenants that are in one of the states. */
+	long backlogIn(TenantState... states) {
+		return this.worstFirst.stream()
+			.filter((tenant) -> List.of(states).contains(tenant.state()))
+			.mapToLong(TenantStatus::backlog)
+			.sum();
+	}
+
 	/** Number of unfinished records whose tenant no instance knows yet. */
 	public long unread() {
 		return reported(this.group).mapToLong(Tenants::unread).sum();

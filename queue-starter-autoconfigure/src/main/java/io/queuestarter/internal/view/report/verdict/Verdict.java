@@ -26,6 +26,7 @@ import io.queuestarter.internal.view.observe.RecentOutcomes;
 import io.queuestarter.internal.view.report.status.KeyStatus;
 import io.queuestarter.internal.view.report.status.Report;
 import io.queuestarter.internal.view.report.status.Status;
+import io.queuestarter.internal.view.report.status.TenantState;
 
 /**
  * A short text for operators on whether a queue is well, derived from the reports of all
@@ -63,9 +64,10 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 	 * The finding {@code RECORDS_FAILING} is not among the facts, because the verdict on
 	 * failures already names it.
 	 * @param namedTopics the source topics whose names may be misspelt
+	 * @param hasRate whether the queue or one of its lanes has a rate limit
 	 */
 	static Verdict of(Group group, Status.Load load, List<Command> pauses, TenantVerdict tenants,
-			@Nullable Long deadLetters, Collection<String> namedTopics) {
+			@Nullable Long deadLetters, Collection<String> namedTopics, boolean hasRate) {
 		List<Status> all = group.fresh().stream().map(Report::status).toList();
 		OutcomeVerdicts outcomes = new OutcomeVerdicts(
 				all.stream().map(Status::recent).reduce(RecentOutcomes.NONE, RecentOutcomes::plus), deadLetters);
@@ -77,7 +79,7 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 					stalls.stuckPartition(), stalls.failingKey(), unreported(group, all), paused(pauses),
 					findings(all, (kind) -> kind != Finding.Kind.TOPIC_DRAINED && kind != Finding.Kind.RECORDS_FAILING,
 							Level.WAITING),
-					backlog(all, load), ofTenants.stream())
+					backlog(all, load, causeOfBacklog(all, load, tenants.tenants(), hasRate)), ofTenants.stream())
 			.flatMap(Function.identity())
 			.min(Comparator.comparing(Verdict::level))
 			.map((worst) -> worst.with(Stream.concat(paused(pauses), ofTenants.stream())));
@@ -219,24 +221,30 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 					: "No instance reports on " + part + ": one has died or is starting.", null));
 	}
 
-	private static Stream<Verdict> backlog(List<Status> all, Status.Load load) {
+	private static Stream<Verdict> backlog(List<Status> all, Status.Load load, String cause) {
 		long later = delayedRetries(all);
 		// The queue is behind if more records are due than are in flight, and more than
 		// it processes in ten seconds.
 		boolean isBehind = load.backlog() - later > Math.max(load.inFlight(), load.perSecond() * SLOW.toSeconds());
 		String records = count(load.backlog(), "record");
-		return isBehind
-				? Stream
-					.of(new Verdict(Level.WAITING, "The queue is " + records + " behind" + causeOfBacklog(all), null))
+		return isBehind ? Stream.of(new Verdict(Level.WAITING, "The queue is " + records + " behind" + cause, null))
 				: Stream.empty();
 	}
 
-	private static String causeOfBacklog(List<Status> all) {
+	private static String causeOfBacklog(List<Status> all, Status.Load load, GroupTenants tenants, boolean hasRate) {
+		if (2 * tenants.backlogIn(TenantState.PAUSED, TenantState.ZERO_RATE, TenantState.DOWN) > load.backlog()) {
+			return ", mostly because of paused tenants.";
+		}
+		long limited = tenants.backlogIn(TenantState.BUSY, TenantState.UNKNOWN_RATE, TenantState.LIMITED);
+		if (2 * limited > load.backlog()) {
+			return ", mostly because of the limits of tenants.";
+		}
 		if (all.stream().anyMatch((status) -> status.limitReason() == LimitReason.CONNECTION_POOL)) {
 			return ", because its calls wait for the connection pool.";
 		}
-		return all.stream().anyMatch((status) -> status.waiting().containsKey(WaitReason.RATE))
-				? ", because of its rate limit." : ".";
+		// This includes the records that wait for the rate of their tenant.
+		long forRate = all.stream().mapToLong((status) -> status.waiting().getOrDefault(WaitReason.RATE, 0)).sum();
+		return (hasRate && forRate > limited) ? ", because of its rate limit." : ".";
 	}
 
 	/**
