@@ -76,6 +76,27 @@ class TenantEndingTests {
 		endFlood(action, ordering, 120, false);
 	}
 
+	@Test
+	void auditEventSaysThatTheCountOfThePlanHasStopped() {
+		start(new Setup());
+		this.requests.act("pause", "acme");
+		List<Trip> covered = send(20, "acme");
+		// The tier answers no fetch in time.
+		this.world.kafka.tier.millis = 6_000;
+		this.world.kafka.tier.brokerWaitMillis = 10_000;
+		this.world.kafka.partitions(World.TOPIC)
+			.forEach((partition) -> this.world.kafka.tier.moveBelow(partition, Long.MAX_VALUE));
+		CommandResult planned = this.requests.act(SKIP, "acme");
+		this.world.kafka.tier.millis = 1;
+
+		execute(SKIP, planned.plan(), covered);
+
+		assertThat(planned.detail()).contains("The count has stopped");
+		assertThat(this.requests.audited.getLast().getData()).containsEntry("records", planned.plan().records())
+			.containsEntry("estimated", true)
+			.containsEntry("atLeast", true);
+	}
+
 	@Tag("slow")
 	@ParameterizedTest
 	@Cases(value = { SKIP + ", unordered, 12000", DEAD_LETTER + ", key, 1000" },
@@ -114,7 +135,8 @@ class TenantEndingTests {
 		assertThat(this.requests.audited).hasSize(2)
 			.last()
 			.satisfies((event) -> assertThat(event.getData()).containsEntry("tenant", "acme")
-				.containsEntry("records", plan.records()));
+				.containsEntry("records", plan.records())
+				.containsEntry("atLeast", false));
 		this.world.run(70_000);
 		assertThat(this.world.instances).allMatch((instance) -> instance.commands.results().isEmpty());
 		assertThat(later).allMatch((trip) -> trip.starts.isEmpty());

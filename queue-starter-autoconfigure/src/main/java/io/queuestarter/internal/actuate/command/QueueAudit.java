@@ -80,10 +80,17 @@ public record QueueAudit(ApplicationEventPublisher publisher) implements JobList
 	/**
 	 * Has the tenant, because the operator has typed it, and the event is void without.
 	 */
-	void publishTenantCommand(String type, String queue, String tenant, @Nullable String rate, @Nullable Long records,
+	void publishTenantCommand(String type, String queue, String tenant, @Nullable String rate,
 			QueueCommands.Request request) {
-		publish(type, request.by(), dataOf("queue", queue, "tenant", Text.oneLine(tenant), "value", rate, "records",
-				records, "reason", request.reason(), "duration", request.duration()));
+		publish(type, request.by(), dataOf("queue", queue, "tenant", Text.oneLine(tenant), "value", rate, "reason",
+				request.reason(), "duration", request.duration()));
+	}
+
+	/** If the count of the plan has timed out, its records are only a lower bound. */
+	void publishTenantAction(String type, String queue, String tenant, KeyPlan plan, boolean isLowerBound,
+			QueueCommands.Request request) {
+		publish(type, request.by(), dataOf("queue", queue, "tenant", Text.oneLine(tenant), "records", plan.records(),
+				"estimated", plan.estimated(), "atLeast", isLowerBound, "reason", request.reason()));
 	}
 
 	/** Leaves out the key, because audit events have other readers than payloads. */

@@ -56,6 +56,9 @@ public record TenantActions(QueueAudit audit, Reports reports) {
 	/** More could fill the store, because each has the ends of all partitions. */
 	private static final int MAX_ENDINGS = 10;
 
+	/** In the id of a plan, whether its count has timed out. */
+	private static final String AT_LEAST = "at-least";
+
 	private static final Duration COUNT_TIMEOUT = Duration.ofSeconds(5);
 
 	/**
@@ -142,7 +145,7 @@ public record TenantActions(QueueAudit audit, Reports reports) {
 					"End one of them. A bean QueueTenantRate can limit or hold any number of tenants.");
 		}
 		QueueCommands.audited(() -> commands.give(stored), () -> this.audit.publishTenantCommand(eventType, queue.id(),
-				command.tenant(), command.argument().isEmpty() ? null : command.argument(), null, request));
+				command.tenant(), command.argument().isEmpty() ? null : command.argument(), request));
 		return new GroupCommands(this.reports).awaitConfirmation(queue, stored.target(), stored);
 	}
 
@@ -156,7 +159,7 @@ public record TenantActions(QueueAudit audit, Reports reports) {
 			requireTenants(queue);
 		}
 		QueueCommands.audited(() -> commands.end(target),
-				() -> this.audit.publishTenantCommand(eventType, queue.id(), tenant, null, null, request));
+				() -> this.audit.publishTenantCommand(eventType, queue.id(), tenant, null, request));
 		CommandResult result = new GroupCommands(this.reports).awaitConfirmation(queue, target, null);
 		return wasInForce ? result : new CommandResult(result.carriedOut(),
 				"No such command was in force for this tenant; check its name. " + result.detail());
@@ -191,7 +194,7 @@ public record TenantActions(QueueAudit audit, Reports reports) {
 		TenantPlan plan = TenantPlan.now(queue, check(queue, name), tenant);
 		TenantPlan.Count count = plan.count(queue, COUNT_TIMEOUT);
 		PlanId id = new PlanId(queue.id(), queue.time().brokerNow().plus(PlanId.VALIDITY),
-				Map.of("tenant", tenant, "command", plan.text(), "records", Long.toString(count.records()), "topics",
+				Map.of("tenant", tenant, "command", plan.text(), "records", Long.toString(count.records()), AT_LEAST, Boolean.toString(!count.isComplete()), "topics",
 						plan.topicIds()
 							.entrySet()
 							.stream()
@@ -258,8 +261,8 @@ public record TenantActions(QueueAudit audit, Reports reports) {
 		}
 		Command stored = plan.command(now, request.by(), request.requiredReason());
 		QueueCommands.audited(() -> commands.give(stored),
-				() -> this.audit.publishTenantCommand("QUEUE_TENANT_" + Action.of(plan.outcome()).past(), queue.id(),
-						plan.tenant(), null, FailingKeyActions.describe(id).records(), request));
+				() -> this.audit.publishTenantAction("QUEUE_TENANT_" + Action.of(plan.outcome()).past(), queue.id(),
+						plan.tenant(), FailingKeyActions.describe(id), Boolean.parseBoolean(id.parameters().get(AT_LEAST)), request));
 		return stored;
 	}
 
@@ -272,7 +275,7 @@ public record TenantActions(QueueAudit audit, Reports reports) {
 		}
 		request.requiredReason();
 		QueueCommands.audited(() -> endings.end(tenant), () -> this.audit.publishTenantCommand("QUEUE_TENANT_CANCELLED",
-				queue.id(), tenant, null, null, request));
+				queue.id(), tenant, null, request));
 		return KeyActions.awaitEnd(this.reports, queue, stored.target());
 	}
 
