@@ -117,6 +117,16 @@ class TenantCommandTests {
 	}
 
 	@Test
+	void pauseIsRenewedEvenIfARaceHasExceededTheMaximum() {
+		start(withTenants());
+		IntStream.rangeClosed(0, TenantCommand.MAX_IN_FORCE)
+			.forEach((number) -> this.world.operator.pauseTenant("t" + number));
+
+		assertThat(this.requests.act("pause", "t0", "1h").carriedOut()).isTrue();
+		assertThatExceptionOfType(ProblemException.class).isThrownBy(() -> this.requests.rate("t0", "5"));
+	}
+
+	@Test
 	void badRequestsAreRefusedWithTheFix() {
 		start(new Setup());
 		Stream.of("pause", "resume", "skip-tenant", "dead-letter-tenant")

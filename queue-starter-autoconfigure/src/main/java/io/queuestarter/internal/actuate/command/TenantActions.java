@@ -136,10 +136,8 @@ public record TenantActions(QueueAudit audit, Reports reports) {
 		Command stored = command.command(now, QueueCommands.expiryOf(now, request.duration()), request.by(),
 				request.requiredReason());
 		Commands commands = refreshed(queue);
-		if (commands.ofTenants()
-			.stream()
-			.filter((other) -> !other.target().equals(stored.target()))
-			.count() >= TenantCommand.MAX_IN_FORCE) {
+		List<Command> inForce = commands.ofTenants();
+		if (inForce.size() >= TenantCommand.MAX_IN_FORCE && !QueueCommands.isInForce(inForce, stored.target())) {
 			throw new ProblemException("queue/too-many-tenant-commands", "Too many commands for tenants", 409,
 					TenantCommand.MAX_IN_FORCE + " pauses and rates of tenants are in force; nothing was done.",
 					"End one of them. A bean QueueTenantRate can limit or hold any number of tenants.");
@@ -194,7 +192,8 @@ public record TenantActions(QueueAudit audit, Reports reports) {
 		TenantPlan plan = TenantPlan.now(queue, check(queue, name), tenant);
 		TenantPlan.Count count = plan.count(queue, COUNT_TIMEOUT);
 		PlanId id = new PlanId(queue.id(), queue.time().brokerNow().plus(PlanId.VALIDITY),
-				Map.of("tenant", tenant, "command", plan.text(), "records", Long.toString(count.records()), AT_LEAST, Boolean.toString(!count.isComplete()), "topics",
+				Map.of("tenant", tenant, "command", plan.text(), "records", Long.toString(count.records()), AT_LEAST,
+						Boolean.toString(!count.isComplete()), "topics",
 						plan.topicIds()
 							.entrySet()
 							.stream()
@@ -262,7 +261,8 @@ public record TenantActions(QueueAudit audit, Reports reports) {
 		Command stored = plan.command(now, request.by(), request.requiredReason());
 		QueueCommands.audited(() -> commands.give(stored),
 				() -> this.audit.publishTenantAction("QUEUE_TENANT_" + Action.of(plan.outcome()).past(), queue.id(),
-						plan.tenant(), FailingKeyActions.describe(id), Boolean.parseBoolean(id.parameters().get(AT_LEAST)), request));
+						plan.tenant(), FailingKeyActions.describe(id),
+						Boolean.parseBoolean(id.parameters().get(AT_LEAST)), request));
 		return stored;
 	}
 
@@ -274,8 +274,8 @@ public record TenantActions(QueueAudit audit, Reports reports) {
 					List.of("a tenant whose records are being skipped or dead-lettered"));
 		}
 		request.requiredReason();
-		QueueCommands.audited(() -> endings.end(tenant), () -> this.audit.publishTenantCommand("QUEUE_TENANT_CANCELLED",
-				queue.id(), tenant, null, request));
+		QueueCommands.audited(() -> endings.end(tenant),
+				() -> this.audit.publishTenantCommand("QUEUE_TENANT_CANCELLED", queue.id(), tenant, null, request));
 		return KeyActions.awaitEnd(this.reports, queue, stored.target());
 	}
 
