@@ -155,7 +155,8 @@ public class QueuesEndpoint {
 	 * for the keys that wait, {@code tenants} for the worst tenants, {@code history} for
 	 * the last hour, or {@code access} for what the user may see
 	 * @param securityContext the user
-	 * @param name with {@code tenants}, the one tenant to show
+	 * @param name with {@code tenants}, the one tenant to show; empty for the records
+	 * without a tenant
 	 * @return the {@link PartitionRecords} or the other view; {@code null} if the queue
 	 * does not exist, or no instance reports on the partition
 	 */
@@ -175,7 +176,7 @@ public class QueuesEndpoint {
 				new ContentRights(this.access.isShownTo(securityContext), this.access.maySearchKeys(securityContext),
 						securityContext == null || securityContext.getPrincipal() == null);
 			case "history" -> this.reports.history(queue);
-			case "tenants" -> StringUtils.hasLength(name) ? tenant(queue, name, contents, securityContext)
+			case "tenants" -> (name != null) ? tenant(queue, name, contents, securityContext)
 					: TenantList.worst(contentsOnAll(queue, contents), this.tenantNames);
 			case "keys" -> KeyList.of(queue, contentsOnAll(queue, contents));
 			default -> PartitionRecords.of(queue, partition, contentsOnAll(queue, contents));

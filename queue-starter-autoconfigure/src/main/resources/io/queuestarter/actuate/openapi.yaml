@@ -90,7 +90,7 @@ paths:
       summary: Show the worst tenants, or one by its name
       parameters:
         - $ref: '#/components/parameters/queue'
-        - { name: name, in: query, schema: { type: string }, description: "The whole name of the one tenant to show. It needs the right to see payloads" }
+        - { name: name, in: query, schema: { type: string }, description: "The whole name of the one tenant to show; empty for the records without a tenant. It needs the right to see payloads" }
       responses:
         '200': { description: The tenants, content: { application/json: { schema: { $ref: '#/components/schemas/TenantList' } } } }
         '404': { description: No such queue }

@@ -78,6 +78,8 @@ class TenantPageTests extends BrowserVisits {
 			send("fine", 20, "mastercard");
 			send("bad", 3, "visa");
 			RigService.patiently().until(() -> handler.processed.size() == 20);
+			assertThat(Http.actuator(app).get("queues/charges/tenants?name=").body()).contains("\"name\":\"\"")
+				.doesNotContain("mastercard");
 
 			visit(app, "", null, (page) -> {
 				link(page, Charges.ID).click();

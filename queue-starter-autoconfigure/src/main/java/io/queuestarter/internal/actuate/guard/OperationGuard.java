@@ -103,11 +103,11 @@ public final class OperationGuard implements OperationInvokerAdvisor {
 		@Override
 		public @Nullable Object invoke(InvocationContext context) {
 			boolean web = context.canResolve(WebServerNamespace.class);
-			if (!web && "".equals(context.getArguments().get("tenant"))) {
+			if (!web) {
 				// JMX consoles pass an empty text for a missing parameter, and it must
-				// not
-				// select the records without a tenant.
-				context.getArguments().remove("tenant");
+				// not select the records without a tenant.
+				context.getArguments().remove("tenant", "");
+				context.getArguments().remove("name", "");
 			}
 			Problem problem = web ? checkPath(context.getArguments()) : null;
 			problem = (problem != null) ? problem : checkParameters(context.getArguments(), web);
