@@ -5,6 +5,7 @@ import java.util.concurrent.Callable;
 
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
+import com.microsoft.playwright.Route;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.microsoft.playwright.options.AriaRole;
 import org.junit.jupiter.api.Tag;
@@ -106,6 +107,12 @@ class TenantPageTests extends BrowserVisits {
 				sees(page, "Reset the rate of tenant 'a/b c'");
 				button(page, "Resume: tenant 'a/b c'").click();
 				sees(page, "Resumed tenant 'a/b c'");
+				page.route("**/tenants", (route) -> route.fulfill(new Route.FulfillOptions().setBody("""
+						{"complete":true,"unread":1,"tenants":[
+						{"name":"a","lane":"default","state":"PAUSED","backlog":502,"estimated":true,"atLeast":true},
+						{"name":"b","lane":"default","state":"IDLE","backlog":0,"atLeast":true}]}""")));
+				sees(page, "about 502 so far");
+				sees(page, "none so far");
 			});
 			send("fine-again", 1, "a/b c");
 			RigService.patiently().until(() -> handler.processed.size() > 20);

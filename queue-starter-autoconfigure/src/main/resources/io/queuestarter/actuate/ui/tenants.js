@@ -34,7 +34,8 @@ function stateOf({ state, stops }) {
 
 /** @param {Tenant} tenant */
 function backlogOf({ state, backlog, estimated, atLeast, inFlight }) {
-  return state === 'UNKNOWN' ? 'unknown' : [atLeast && 'at least ', estimated && 'about ', number(backlog), inFlight > 0 && quiet(number(inFlight) + ' running')];
+  const counted = (estimated ? 'about ' : '') + number(backlog);
+  return state === 'UNKNOWN' ? 'unknown' : [atLeast ? `${backlog > 0 ? counted : 'none'} so far` : counted, inFlight > 0 && quiet(number(inFlight) + ' running')];
 }
 
 /**
