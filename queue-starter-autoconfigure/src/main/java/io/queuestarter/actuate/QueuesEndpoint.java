@@ -49,7 +49,6 @@ import io.queuestarter.internal.view.observe.Doctor;
 import io.queuestarter.internal.view.report.Reports;
 import io.queuestarter.internal.view.report.status.TenantStatus;
 import io.queuestarter.internal.view.report.verdict.Group;
-import io.queuestarter.internal.view.report.verdict.GroupDetail;
 import io.queuestarter.internal.view.report.verdict.GroupSummary;
 import io.queuestarter.internal.view.report.verdict.GroupTenants;
 import io.queuestarter.internal.view.report.verdict.KeyVerdict;
@@ -288,7 +287,8 @@ public class QueuesEndpoint {
 			@Nullable CommandResult command) {
 		Group group = this.reports.of(queue);
 		return QueueDetail.of(queue, summary(queue, group, this.lookup.deadline()), this.doctor.findings(queue),
-				partitions, GroupDetail.of(group), command);
+				partitions, group, command,
+				this.access.contents(queue, OperationGuard.currentUser(), MAX_CONTENT_LENGTH));
 	}
 
 	private QueueSummary summary(Queue queue, Group group, Deadline deadline) {

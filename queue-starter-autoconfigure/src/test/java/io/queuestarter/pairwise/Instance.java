@@ -124,7 +124,7 @@ final class Instance {
 
 	private final Deque<Runnable> workers = new ArrayDeque<>();
 
-	private final Queues queues = new Queues();
+	final Queues queues = new Queues();
 
 	private final QueueRuntime runtime;
 

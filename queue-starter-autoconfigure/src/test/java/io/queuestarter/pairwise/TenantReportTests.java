@@ -13,6 +13,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 
 import io.queuestarter.QueuePayloadMask;
+import io.queuestarter.internal.actuate.answer.QueueDetail;
+import io.queuestarter.internal.actuate.answer.QueueSummary;
 import io.queuestarter.internal.actuate.answer.TenantDetail;
 import io.queuestarter.internal.actuate.answer.TenantList;
 import io.queuestarter.internal.actuate.content.ContentView;
@@ -24,6 +26,8 @@ import io.queuestarter.internal.control.browse.search.ContentReader;
 import io.queuestarter.internal.control.browse.search.LetterFilters;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.control.commands.TenantCommand;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.view.observe.QueuesHealth;
 import io.queuestarter.internal.view.report.status.RecordDetail;
 import io.queuestarter.internal.view.report.status.TenantState;
 import io.queuestarter.internal.view.report.status.TenantStatus;
@@ -79,6 +83,11 @@ class TenantReportTests {
 		assertThat(worst(other(), false).tenants().getFirst())
 			.extracting(TenantDetail::name, TenantDetail::exactName, TenantDetail::message, TenantDetail::backlog)
 			.containsExactly("***", false, "***", 3_000L);
+		assertThat(new QueuesHealth(other().queues, other().doctor).of(other().queue.id()).toString())
+			.contains("'billing.***' is open")
+			.doesNotContain("acme");
+		assertThat(detail(other(), false).toString()).contains("'billing.***' is open").doesNotContain("acme");
+		assertThat(detail(other(), true).toString()).contains("'billing.acme' is open", "name=billing.acme");
 	}
 
 	@Test
@@ -209,9 +218,7 @@ class TenantReportTests {
 		while (steps.getLast().cursor() != null);
 
 		assertThat(steps.stream().mapToLong(RecordSearch.Step::matched).sum()).isEqualTo(1_500);
-		assertThat(steps).flatMap(RecordSearch.Step::hits)
-			.extracting(Hit::position)
-			.doesNotHaveDuplicates();
+		assertThat(steps).flatMap(RecordSearch.Step::hits).extracting(Hit::position).doesNotHaveDuplicates();
 		assertThat(steps).flatMap(RecordSearch.Step::hits)
 			.extracting((hit) -> hit.status().state())
 			.doesNotContain(RecordStatus.State.SETTLED);
@@ -366,6 +373,13 @@ class TenantReportTests {
 
 	private TenantList worst(Instance instance, boolean isShown) {
 		return TenantList.worst(contents(instance, instance.reports.of(instance.queue), isShown), this.names);
+	}
+
+	private static QueueDetail detail(Instance instance, boolean isShown) {
+		Queue queue = instance.queue;
+		Group group = instance.reports.of(queue);
+		return QueueDetail.of(queue, QueueSummary.of(queue, null, GroupSummary.of(group, queue)),
+				instance.doctor.findings(queue), null, group, null, contents(instance, group, isShown).view());
 	}
 
 	private TenantDetail find(String name) {

@@ -2,9 +2,11 @@ package io.queuestarter.internal.actuate.answer;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.actuate.content.ContentView;
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.commands.Command;
@@ -16,7 +18,9 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.QueueLane;
 import io.queuestarter.internal.engine.queue.QueueState;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings.Origin;
+import io.queuestarter.internal.view.observe.BreakerNames;
 import io.queuestarter.internal.view.observe.QueuesHealth;
+import io.queuestarter.internal.view.report.verdict.Group;
 import io.queuestarter.internal.view.report.verdict.GroupDetail;
 
 /**
@@ -47,17 +51,20 @@ public record QueueDetail(QueueSummary summary, @Nullable String failure, @Nulla
 		List<LimitDetail> limits, GroupDetail all, @Nullable CommandResult command) {
 
 	public static QueueDetail of(Queue queue, QueueSummary summary, List<Finding> findings,
-			@Nullable List<GroupPartition> group, GroupDetail all, @Nullable CommandResult command) {
+			@Nullable List<GroupPartition> group, Group all, @Nullable CommandResult command, ContentView contents) {
+		BreakerNames names = new BreakerNames(queue,
+				(header, tenant) -> Objects.toString(contents.of("header:" + header, tenant).withEllipsis(), ""));
 		return new QueueDetail(summary, QueuesHealth.failure(queue), queue.copyWriter().problem(),
 				queue.consumers().pollProblem(), queue.consumers().commitProblem(),
-				QueueControl.of(queue).commands().pauses(), findings, queue.figures().circuitStates(),
-				queue.servedLanes().stream().map(LaneDetail::of).toList(), queue.figures().leaked(),
-				queue.settings().effectiveOrigins(),
+				QueueControl.of(queue).commands().pauses(), names.inFindings(findings),
+				names.inCircuits(queue.figures().circuitStates()),
+				queue.servedLanes().stream().map((lane) -> LaneDetail.of(lane, names)).toList(),
+				queue.figures().leaked(), queue.settings().effectiveOrigins(),
 				queue.partitions()
 					.stream()
 					.map((view) -> PartitionDetail.of(view, queue.state() == QueueState.PAUSED))
 					.toList(),
-				group, queue.figures().waiting(), LimitDetail.of(queue), all, command);
+				group, queue.figures().waiting(), LimitDetail.of(queue), GroupDetail.of(all, names), command);
 	}
 
 	/**
@@ -78,9 +85,10 @@ public record QueueDetail(QueueSummary summary, @Nullable String failure, @Nulla
 	public record LaneDetail(String name, int inFlight, int limit, LimitReason limitReason, int buffered,
 			int retryWaiting, int outstanding, long acked, List<CircuitState> circuits) {
 
-		static LaneDetail of(QueueLane lane) {
+		static LaneDetail of(QueueLane lane, BreakerNames names) {
 			return new LaneDetail(lane.name(), lane.inFlight(), lane.limit(), lane.limitReason(), lane.buffered(),
-					lane.retryWaiting(), lane.outstanding(), lane.outcomes().acknowledgedCount(), lane.circuitStates());
+					lane.retryWaiting(), lane.outstanding(), lane.outcomes().acknowledgedCount(),
+					names.inCircuits(lane.circuitStates()));
 		}
 
 	}

@@ -200,7 +200,7 @@ public final class Doctor {
 		for (CircuitState circuit : queue.figures().circuitStates()) {
 			if (circuit.since() != null) {
 				findings.add(new Finding(Kind.PAUSED, null, null, null, circuit.since(),
-						"circuit breaker '" + circuit.name() + "' is open, its records are paused"
+						BreakerNames.BEFORE_NAME + circuit.name() + BreakerNames.AFTER_NAME
 								+ ((circuit.reason() != null) ? "; last failure: " + circuit.reason() : "")));
 			}
 		}

@@ -45,13 +45,15 @@ public record QueuesHealth(Queues queues, Doctor doctor) {
 		details.put("inFlight", queue.figures().inFlight());
 		details.put("headAge", queue.figures().headAge().toString());
 		details.put("deadLettersWaiting", queue.copyWriter().counts().waiting());
-		details.put("circuits", queue.figures().circuitStates());
+		// Health does not know who asks.
+		BreakerNames names = new BreakerNames(queue, (header, tenant) -> "***");
+		details.put("circuits", names.inCircuits(queue.figures().circuitStates()));
 		put(details, "failure", failure(queue));
 		put(details, "deadLetterProblem", queue.copyWriter().problem());
 		put(details, "commitProblem", queue.consumers().commitProblem());
 		put(details, "pollProblem", queue.consumers().pollProblem());
 		put(details, "lastPoll", queue.consumers().lastPoll());
-		List<Finding> findings = this.doctor.findings(queue);
+		List<Finding> findings = names.inFindings(this.doctor.findings(queue));
 		if (!findings.isEmpty()) {
 			details.put("findings", findings);
 		}

@@ -18,6 +18,7 @@ import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
 import io.queuestarter.internal.engine.queue.QueueState;
+import io.queuestarter.internal.view.observe.BreakerNames;
 import io.queuestarter.internal.view.report.status.PartitionStatus;
 import io.queuestarter.internal.view.report.status.RecordDetail;
 import io.queuestarter.internal.view.report.status.Report;
@@ -40,7 +41,7 @@ import io.queuestarter.internal.view.report.status.StuckCalls;
 public record GroupDetail(List<Instance> instances, List<Partition> partitions, List<Notice> problems,
 		Map<WaitReason, Integer> waiting, int toGiveUp, List<Status.Lane> lanes) {
 
-	public static GroupDetail of(Group group) {
+	public static GroupDetail of(Group group, BreakerNames names) {
 		Map<String, Group.Owned> owned = group.partitions();
 		Map<String, List<PartitionStatus>> sides = owned.values()
 			.stream()
@@ -65,18 +66,20 @@ public record GroupDetail(List<Instance> instances, List<Partition> partitions, 
 					.stream()
 					.map((name) -> Partition.of(group, name, owned.get(name), sides.getOrDefault(name, List.of())))
 					.toList(),
-				problems(group), waiting,
+				problems(group, names), waiting,
 				group.fresh().stream().mapToInt((report) -> report.status().commands().toGiveUp()).sum(),
 				List.copyOf(lanes.values()));
 	}
 
-	private static List<Notice> problems(Group group) {
+	private static List<Notice> problems(Group group, BreakerNames names) {
 		Map<String, Notice> notices = new TreeMap<>();
 		for (Report report : group.fresh()) {
 			List<String> instance = List.of(group.nameOf(report));
 			Stream
 				.concat(report.status().errors().stream().map((error) -> new Notice(null, error, null, instance)),
-						report.status().findings().stream().map((finding) -> Notice.of(finding, instance)))
+						names.inFindings(report.status().findings())
+							.stream()
+							.map((finding) -> Notice.of(finding, instance)))
 				.forEach((notice) -> notices.merge(notice.text(), notice, Notice::plus));
 		}
 		return List.copyOf(notices.values());
