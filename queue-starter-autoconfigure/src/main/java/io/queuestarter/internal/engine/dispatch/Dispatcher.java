@@ -570,7 +570,7 @@ public final class Dispatcher<T> {
 		if (hold != null) {
 			return hold;
 		}
-		if (this.tenants != null && this.tenants.isAtLimit(this.tenants.tenantOf(task))) {
+		if (this.tenants != null && this.tenants.mustWait(this.tenants.tenantOf(task))) {
 			return Obstacle.TENANT;
 		}
 		return (this.slots.isThrottled() && mayStart(task)) ? Obstacle.RATE : Obstacle.SLOT;

@@ -3,8 +3,11 @@ package io.queuestarter.internal.engine.dispatch;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a quarter of the slots from tenants whose calls may hang. A tenant is
@@ -25,6 +28,8 @@ final class SilentTenants {
 	/** A tenant without a call for this time after its timeout counts as new. */
 	private static final long FORGET_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+	private static final long LASTING_NANOS = TimeUnit.SECONDS.toNanos(1);
+
 	/** Limits memory. Further tenants count as new as soon as they have no call. */
 	private static final int MAX_TENANTS = 1_000;
 
@@ -36,9 +41,19 @@ final class SilentTenants {
 	/** Whether they have all the slots that they may have. */
 	private boolean isFull;
 
-	boolean mustWait(String name) {
+	/** The first update at which they had, or null. */
+	private @Nullable Long fullSinceNanos;
+
+	/** Whether that was a second ago. */
+	private boolean isLasting;
+
+	/** Returns null unless the tenant must wait. */
+	@Nullable Wait waitOf(String name) {
 		Tenant tenant = this.isFull ? this.tenants.get(name) : null;
-		return tenant != null && tenant.isSilent();
+		if (tenant == null || !tenant.isSilent()) {
+			return null;
+		}
+		return (tenant.hangs || this.isLasting) ? Wait.LONG : Wait.SHORT;
 	}
 
 	void started(String name) {
@@ -90,6 +105,10 @@ final class SilentTenants {
 	boolean compareWith(int limit) {
 		boolean wasFull = this.isFull;
 		this.isFull = limit >= MIN_LIMIT && this.slots >= limit - limit / 4 - (wasFull ? limit / 16 : 0);
+		if (!this.isFull) {
+			this.fullSinceNanos = null;
+			this.isLasting = false;
+		}
 		return this.isFull != wasFull;
 	}
 
@@ -98,16 +117,31 @@ final class SilentTenants {
 		return List.copyOf(this.tenants.keySet());
 	}
 
-	/** Forgets tenants that have been without a call, and returns them. */
-	List<String> forgetIdle(Predicate<String> hasWaiting, long nowNanos) {
-		List<String> idle = this.tenants.entrySet()
-			.stream()
-			.filter((entry) -> entry.getValue().inFlight == 0 && (entry.getValue().hangs
-					? nowNanos - entry.getValue().timeoutNanos >= FORGET_NANOS : !hasWaiting.test(entry.getKey())))
-			.map(Map.Entry::getKey)
-			.toList();
-		idle.forEach(this.tenants::remove);
-		return idle;
+	/**
+	 * Notes how long silent tenants have waited, and forgets those without a call.
+	 * @return the tenants whose {@link #waitOf wait} may have changed
+	 */
+	List<String> update(Predicate<String> hasWaiting, long nowNanos) {
+		if (this.isFull) {
+			this.fullSinceNanos = Objects.requireNonNullElse(this.fullSinceNanos, nowNanos);
+			this.isLasting = nowNanos - this.fullSinceNanos >= LASTING_NANOS;
+		}
+		List<String> all = names();
+		this.tenants.entrySet()
+			.removeIf((entry) -> entry.getValue().inFlight == 0 && (entry.getValue().hangs
+					? nowNanos - entry.getValue().timeoutNanos >= FORGET_NANOS : !hasWaiting.test(entry.getKey())));
+		return all;
+	}
+
+	/** How long a silent tenant will probably wait. */
+	enum Wait {
+
+		/** Its calls may yet succeed in a moment. */
+		SHORT,
+
+		/** Its calls are slow or hang, so the records behind its own should be read. */
+		LONG
+
 	}
 
 	private static final class Tenant {

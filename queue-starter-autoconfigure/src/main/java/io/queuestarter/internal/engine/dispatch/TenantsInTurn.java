@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  * such as a side partition, would get every second start.
  *
  * Tasks of a tenant at its limit are left out of the counts, because no free slot would
- * help them. A tenant that the gate holds counts as being at its limit, and so does a
- * silent one that must wait.
+ * help them. A tenant that the gate holds counts as being at its limit. So does a silent
+ * tenant that must wait, unless its first success may be a moment away.
  */
 final class TenantsInTurn<T> extends WaitingTasks<T> {
 
@@ -50,7 +50,7 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 	private final SilentTenants silent = new SilentTenants();
 
 	/** The silent tenants that had to wait when they were last sorted. */
-	private final Set<String> silenced = new HashSet<>();
+	private final Map<String, SilentTenants.Wait> silenced = new HashMap<>();
 
 	/** Volatile; set before the first task. */
 	private volatile @Nullable TenantGate<T> gate;
@@ -111,19 +111,24 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 	}
 
 	boolean isAtLimit(String tenant) {
-		return slotsOf(tenant) >= this.tenancy.maxInFlight();
+		int inFlight = this.tenantSlots.inFlight(tenant);
+		Integer limit = this.ownLimits.get(tenant);
+		return inFlight >= this.tenancy.maxInFlight() || (limit != null && inFlight >= limit)
+				|| this.held.contains(tenant) || this.silenced.get(tenant) == SilentTenants.Wait.LONG;
+	}
+
+	/** Whether no free slot would go to a tenant. */
+	boolean mustWait(String tenant) {
+		return isAtLimit(tenant) || this.silenced.containsKey(tenant);
 	}
 
 	/**
-	 * The slots that a tenant occupies. If it is held or has reached its own limit, the
+	 * The slots that a tenant occupies. If it must wait, the
 	 * result is the highest integer, so that the tenant sorts last and fails every
 	 * comparison with a bound.
 	 */
 	private int slotsOf(String tenant) {
-		int inFlight = this.tenantSlots.inFlight(tenant);
-		Integer limit = this.ownLimits.get(tenant);
-		return ((limit != null && inFlight >= limit) || this.held.contains(tenant) || this.silenced.contains(tenant))
-				? Integer.MAX_VALUE : inFlight;
+		return mustWait(tenant) ? Integer.MAX_VALUE : this.tenantSlots.inFlight(tenant);
 	}
 
 	void limit(String tenant, @Nullable Integer limit) {
@@ -252,7 +257,7 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 	/** Call it several times a second. */
 	void update() {
 		this.tenantSlots.updateReserve();
-		this.silent.forgetIdle(this::hasWaiting, this.tenancy.nanoTime().getAsLong()).forEach(this::sortIfSilenced);
+		this.silent.update(this::hasWaiting, this.tenancy.nanoTime().getAsLong()).forEach(this::sortIfSilenced);
 	}
 
 	/** Lets silent tenants wait or go on after their slots or the limit have changed. */
@@ -264,7 +269,7 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 
 	/** Whether tasks wait although slots are free, because their tenants are silent. */
 	boolean withholdsSlots() {
-		return this.silenced.stream().anyMatch(this::hasWaiting);
+		return this.silenced.keySet().stream().anyMatch(this::hasWaiting);
 	}
 
 	private boolean hasWaiting(String tenant) {
@@ -277,12 +282,11 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 	}
 
 	private void sortIfSilenced(String tenant) {
-		if (this.silent.mustWait(tenant) != this.silenced.contains(tenant)) {
+		SilentTenants.Wait wait = this.silent.waitOf(tenant);
+		if (wait != this.silenced.get(tenant)) {
 			boolean wasAtLimit = isAtLimit(tenant);
 			boolean hadFreedBuffer = this.hasFreedBuffer;
-			if (!this.silenced.remove(tenant)) {
-				this.silenced.add(tenant);
-			}
+			this.silenced.compute(tenant, (same, before) -> wait);
 			reorder(tenant, wasAtLimit);
 			this.hasFreedBuffer |= hadFreedBuffer;
 		}
@@ -294,7 +298,7 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 	 */
 	private void reorder(String tenant, boolean wasAtLimit) {
 		int inFlight = slotsOf(tenant);
-		boolean crossesLimit = (inFlight >= this.tenancy.maxInFlight()) != wasAtLimit;
+		boolean crossesLimit = isAtLimit(tenant) != wasAtLimit;
 		int change = wasAtLimit ? -1 : 1;
 		int before = buffered() + backlog();
 		for (TenantOrder<T> order : this.orders.values()) {
@@ -416,7 +420,7 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 	@Override
 	@Nullable T first(TaskQueue<T> queue) {
 		return tasksOf(queue).stream()
-			.filter((tenantTasks) -> !isAtLimit(tenantTasks.tenant))
+			.filter((tenantTasks) -> !mustWait(tenantTasks.tenant))
 			.findFirst()
 			.map((tenantTasks) -> tenantTasks.tasks.element())
 			.orElse(null);
