@@ -72,6 +72,8 @@ final class IdleSlots {
 	/** When an earlier record or a late call last held each key. */
 	private final Map<List<Object>, Long> lastBlocked = new HashMap<>();
 
+	private final Map<String, Long> lastTimeouts = new HashMap<>();
+
 	private final CrashSearches searches;
 
 	private long faultEnds;
@@ -102,6 +104,12 @@ final class IdleSlots {
 
 	void timedOut(Handler.Run run) {
 		useOf(run.instance(), run.trip()).timedOut = this.world.millis();
+		this.lastTimeouts.put(run.trip().tenant, this.world.millis());
+	}
+
+	/** Whether a call of a tenant has timed out in the last minute. */
+	boolean hasTimedOut(String tenant) {
+		return this.lastTimeouts.getOrDefault(tenant, Long.MIN_VALUE) > this.world.millis() - REFUSAL_MILLIS;
 	}
 
 	/** Without tenants, the limit of the lane falls, and must rise from there. */

@@ -462,13 +462,21 @@ final class Rules {
 						|| this.world.operator.liveValue(LiveSetting.RATE) != null
 						|| this.world.millis() < this.disturbed;
 				case TENANT -> lane(trip).properties().dispatch().tenantMaxInFlight() != null
-						|| this.world.wasBusy(trip.tenant, IdleSlots.REFUSAL_MILLIS);
+						|| this.world.wasBusy(trip.tenant, IdleSlots.REFUSAL_MILLIS) || mayBeSilent(trip);
 				case RETRY, RETRY_AFTER -> !trip.starts.isEmpty();
 				case FOREIGN_LANE, UNREADABLE -> false;
 				default -> true;
 			};
 			require(fits, "Every wait has a reason: %s does not wait for %s", trip, reason);
 		}
+	}
+
+	/** It has a call that has not succeeded: maintainers/tenants.md, "Shares". */
+	private boolean mayBeSilent(Trip trip) {
+		QueueProperties settings = lane(trip).properties();
+		return settings.dispatch().tenantHeader() != null && settings.batch() == null
+				&& (this.running.stream().anyMatch((run) -> run.trip().tenant.equals(trip.tenant))
+						|| this.slots.hasTimedOut(trip.tenant));
 	}
 
 	void atRest() {
