@@ -10,6 +10,7 @@ import io.queuestarter.internal.engine.copies.Failure;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.outage.Circuit;
+import io.queuestarter.internal.engine.waiting.SideTopics;
 
 /**
  * The admission rule that moves <em>surplus</em> records to the side topic. These are the
@@ -44,6 +45,13 @@ public record SurplusRule(SlowLanes slowLanes, boolean isOrdered, Predicate<Stri
 	 */
 	public boolean appliesTo(PartitionRange range) {
 		return !this.isOrdered && !range.isGap() && range.role().allowsSkipping();
+	}
+
+	/** Whether the side topic of a range can take records now. */
+	public boolean canMoveFrom(PartitionRange range, Lane lane) {
+		SideTopics topics = lane.routes().sideTopics();
+		String source = range.role().source();
+		return topics.partitions(source) > 0 && !this.isFailing.test(topics.nameFor(source));
 	}
 
 	/**

@@ -50,7 +50,8 @@ public record QueuedSurplus(List<Lane> lanes, SurplusRule rule, CopyWriter copyW
 		List<Delivery> parked = new ArrayList<>();
 		for (PartitionRange range : ranges) {
 			boolean isFull = isCrowded || range.window().isSoonFull();
-			if (this.rule.appliesTo(range) && !range.queues().isPaused() && (isFull || hasPaces)) {
+			if (this.rule.appliesTo(range) && !range.queues().isPaused() && (isFull || hasPaces)
+					&& this.rule.canMoveFrom(range, lane)) {
 				range.ledger().forEachOutstanding((delivery) -> {
 					boolean isParked = delivery.state() == DeliveryState.WAITING
 							&& delivery.waitedFor(WaitReason.OUTAGE) && lane.movesPausedTenants();
