@@ -29,9 +29,9 @@ public record WrittenRate(BigDecimal amount, Duration period) {
 
 	private static final long MAX_PER_SECOND = 1_000_000_000_000L;
 
-	/** The number, 'k' for thousands, and the rest. */
+	/** The number, 'k' for thousands or 'm' for millions, and the rest. */
 	private static final Pattern PARTS = Pattern
-		.compile("\\+?([.,]?\\d(?:[\\d.,'_ ]*\\d)?(?:e[+-]?\\d{1,2})?)(k(?![a-z]))? ?(.*)");
+		.compile("\\+?([.,]?\\d(?:[\\d.,'_ ]*\\d)?(?:e[+-]?\\d{1,2})?)(k(?![a-z])|m(?=[ /]))? ?(.*)");
 
 	/** An optional word for what is counted, and the period. */
 	private static final Pattern PER = Pattern.compile("(?:(?:r|req|request|record|call|event|msg|message|token)s? ?)?"
@@ -66,7 +66,12 @@ public record WrittenRate(BigDecimal amount, Duration period) {
 		Matcher parts = PARTS.matcher(plain.toLowerCase(Locale.ROOT));
 		require(plain.length() <= MAX_LENGTH && parts.matches(), FORMAT);
 		require(!plain.matches(".*/ ?\\d* ?M"), "written with /m or /min, because M may be a minute or a month");
-		BigDecimal amount = amountOf(parts.group(1)).scaleByPowerOfTen((parts.group(2) != null) ? 3 : 0);
+		boolean isMillions = "m".equals(parts.group(2));
+		// A small m may stand for messages.
+		require(!isMillions || plain.charAt(parts.start(2)) == 'M',
+				FORMAT + ", with k for thousands and M for millions");
+		BigDecimal amount = amountOf(parts.group(1))
+			.scaleByPowerOfTen(isMillions ? 6 : (parts.group(2) != null) ? 3 : 0);
 		WrittenRate rate = new WrittenRate(amount, periodOf(parts.group(3)));
 		require(rate.perSecond() <= MAX_PER_SECOND, "at most " + MAX_PER_SECOND + "/s");
 		require(rate.isZero() || rate.perSecond() >= 1.0 / UNITS.getLast().seconds(), "at least 1/d");

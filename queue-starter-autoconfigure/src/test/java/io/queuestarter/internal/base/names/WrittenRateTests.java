@@ -39,6 +39,8 @@ class WrittenRateTests {
 			8,640,000/day          | 8640000/d  | 100
 			1.800,0/h              | 1800/h     | 0.5
 			60K TPM                | 60000/m    | 1000
+			1.2M/m                 | 1200000/m  | 20000
+			3M TPM                 | 3000000/m  | 50000
 			450 per 15 minutes     | 450/15m    | 0.5
 			30/60s                 | 30/m       | 0.5
 			""")
@@ -58,6 +60,8 @@ class WrittenRateTests {
 			0.5/d      | at least 1/d
 			1e13       | at most
 			30m        | such as 50, 0.5, 30/m
+			30M        | such as 50, 0.5, 30/m
+			30m/s      | k for thousands and M for millions
 			5 MB/s     | such as 50, 0.5, 30/m
 			1.2.3      | such as 50, 0.5, 30/m
 			1 5        | such as 50, 0.5, 30/m
