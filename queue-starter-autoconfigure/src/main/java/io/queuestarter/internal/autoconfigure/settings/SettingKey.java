@@ -30,8 +30,12 @@ import io.queuestarter.setting.QueueProperties;
  *
  * @param name its key below the prefix of a queue, such as {@code dispatch.grace}
  * @param path the record components that lead to it, the outermost first
+ * @param isOptional whether it may have no value
  */
-public record SettingKey(String name, List<RecordComponent> path) {
+public record SettingKey(String name, List<RecordComponent> path, boolean isOptional) {
+
+	/** The group that holds all others. */
+	static final SettingKey ROOT = new SettingKey("", List.of(), false);
 
 	/**
 	 * Stands in for the annotation of a component that has none: no default and no
@@ -54,7 +58,7 @@ public record SettingKey(String name, List<RecordComponent> path) {
 	 * @return its settings
 	 */
 	public static List<SettingKey> allOf(Class<?> type) {
-		return BY_TYPE.computeIfAbsent(type, (same) -> new SettingKey("", List.of()).below(type).toList());
+		return BY_TYPE.computeIfAbsent(type, (same) -> ROOT.below(type).toList());
 	}
 
 	private Stream<SettingKey> below(Class<?> type) {
@@ -69,7 +73,8 @@ public record SettingKey(String name, List<RecordComponent> path) {
 	private SettingKey child(RecordComponent component) {
 		return new SettingKey(
 				(this.name.isEmpty() ? "" : this.name + ".") + DataObjectPropertyName.toDashedForm(component.getName()),
-				Stream.concat(this.path.stream(), Stream.of(component)).toList());
+				Stream.concat(this.path.stream(), Stream.of(component)).toList(),
+				component.getAnnotatedType().isAnnotationPresent(Nullable.class));
 	}
 
 	Class<?> type() {
@@ -84,10 +89,6 @@ public record SettingKey(String name, List<RecordComponent> path) {
 		return Objects.requireNonNullElse(component().getAnnotation(Setting.class), UNANNOTATED);
 	}
 
-	boolean isOptional() {
-		return component().getAnnotatedType().isAnnotationPresent(Nullable.class);
-	}
-
 	private RecordComponent component() {
 		return this.path.getLast();
 	}
@@ -99,7 +100,12 @@ public record SettingKey(String name, List<RecordComponent> path) {
 	@Nullable Object valueIn(@Nullable Record properties) {
 		Object value = properties;
 		for (RecordComponent step : this.path) {
-			Method accessor = (value != null) ? ReflectionUtils.findMethod(value.getClass(), step.getName()) : null;
+			if (value == null) {
+				return null;
+			}
+			// A lane has accessors of the same names as a queue, but not all of them.
+			Method accessor = step.getDeclaringRecord().isInstance(value) ? step.getAccessor()
+					: ReflectionUtils.findMethod(value.getClass(), step.getName());
 			value = (accessor != null) ? ReflectionUtils.invokeMethod(accessor, value) : null;
 		}
 		return value;

@@ -152,7 +152,7 @@ final class SettingLookup {
 	 * @param omitted keys and groups that do not apply, and stay null
 	 */
 	QueueProperties resolve(Set<String> omitted) {
-		return resolve(QueueProperties.class, new SettingKey("", List.of()), omitted);
+		return resolve(QueueProperties.class, SettingKey.ROOT, omitted);
 	}
 
 	private <T> T resolve(Class<T> type, SettingKey group, Set<String> omitted) {
