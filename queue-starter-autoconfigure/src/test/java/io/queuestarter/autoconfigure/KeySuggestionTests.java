@@ -22,6 +22,7 @@ import org.springframework.core.env.SystemEnvironmentPropertySource;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.internal.autoconfigure.settings.ConfigurationReload;
+import io.queuestarter.internal.autoconfigure.settings.LenientValueBinding;
 import io.queuestarter.internal.autoconfigure.settings.SettingKey;
 import io.queuestarter.internal.autoconfigure.settings.UnknownQueuePropertyFailureAnalyzer;
 import io.queuestarter.internal.autoconfigure.settings.WrongKeys;
@@ -71,6 +72,14 @@ class KeySuggestionTests {
 			""")
 	void misplacedKeyIsSuggested(String key, String expected) {
 		assertThat(actionFor(key)).contains("Did you mean '" + expected + "'?");
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "defaults.dispatch.tenant-rate.acme, QueueTenantRate",
+			"listeners.billing.dispatch.tenantRate[acme.com], QueueTenantRate",
+			"defaults.dispatch.tenant-max-in-flight.acme, one value for all tenants" })
+	void valueForOneTenantIsExplained(String key, String advice) {
+		assertThat(actionFor(key)).contains(advice);
 	}
 
 	@Test
@@ -130,10 +139,14 @@ class KeySuggestionTests {
 	private static String actionFor(String key) {
 		try {
 			new Binder(new MapConfigurationPropertySource(Map.of("kafka-queue." + key, "4"))).bind("kafka-queue",
-					Bindable.of(KafkaQueueProperties.class), new NoUnboundElementsBindHandler(BindHandler.DEFAULT));
+					Bindable.of(KafkaQueueProperties.class),
+					new LenientValueBinding().apply(new NoUnboundElementsBindHandler(BindHandler.DEFAULT)));
 			return "bound";
 		}
 		catch (BindException ex) {
+			if (ex.getCause() instanceof QueueConfigurationException refusal) {
+				return refusal.getAction();
+			}
 			return Optional.ofNullable(new UnknownQueuePropertyFailureAnalyzer().analyze(ex))
 				.orElseThrow(() -> ex)
 				.getAction();

@@ -11,6 +11,7 @@ import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.PropertySource;
 import org.springframework.mock.env.MockEnvironment;
+import org.springframework.util.unit.DataSize;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueListener;
@@ -21,6 +22,7 @@ import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 /** A number means what was written, or is refused with the cause. */
 class WrittenNumbersTests {
@@ -113,6 +115,63 @@ class WrittenNumbersTests {
 		assertThatExceptionOfType(QueueConfigurationException.class)
 			.isThrownBy(() -> settings(new MapPropertySource("json", Map.of(QUEUE + RATE, 1.5))))
 			.withMessageContainingAll(RATE, "is 1.5", "thousands", "1.5/s");
+	}
+
+	@ParameterizedTest
+	@CsvSource(delimiter = '|', textBlock = """
+			dispatch.tenant-rate   | Write a rate such as 50, 0.5, 30/m or 1000/h.
+			dispatch.max-in-flight | Write a plain number.
+			timeout                | Write a duration such as 90s.
+			buffer.max-size        | Write a size such as 10MB.
+			""")
+	void adviceForANumberInBase60FitsItsSetting(String key, String advice) {
+		assertThatExceptionOfType(QueueConfigurationException.class).isThrownBy(() -> yaml(key, "1:30"))
+			.satisfies((error) -> assertThat(error.getAction()).isEqualTo(advice));
+	}
+
+	@ParameterizedTest
+	@CsvSource(delimiter = '|', textBlock = """
+			dispatch.rate             | 30/m   | billing.dispatch.rate.records
+			lanes.named.test.dispatch | 5      | max-in-flight
+			lanes.named.test          | 5      | test.values
+			retry                     | 3      | max-attempts
+			lanes.named               | test   | lanes.named.<name>
+			priority.topics           | trips  | priority.topics.<name>
+			dispatch.rate.size        | 60MB/m | 1MB/s
+			""")
+	void valueOfAnotherKindIsRefusedWithOriginAndFix(String key, String value, String fix) {
+		assertThatExceptionOfType(QueueConfigurationException.class).isThrownBy(() -> yaml(key, value))
+			.withMessageContainingAll(QUEUE + key, "is " + value, "4:")
+			.satisfies((error) -> assertThat(error.getAction()).contains(fix));
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "1MB", "1MB/s", "1 mb / sec", "1024KB per second" })
+	void sizePerSecondIsRead(String value) {
+		assertThat(yaml("dispatch.rate.size", value).properties().dispatch().rate().size())
+			.isEqualTo(DataSize.ofMegabytes(1));
+	}
+
+	@Test
+	void mergeRateIsPerSecond() {
+		assertThatNoException().isThrownBy(() -> settings(WrongKeysTests.yaml("kafka-queue.dlq.merge-rate: 50/s")));
+		assertThatExceptionOfType(QueueConfigurationException.class)
+			.isThrownBy(() -> settings(WrongKeysTests.yaml("kafka-queue.dlq.merge-rate: 30/m")))
+			.withMessageContainingAll("is 30/m", "1:29", "50/s");
+	}
+
+	@Test
+	void costHeaderNeedsACostInTheQueueOrInALane() {
+		assertThatExceptionOfType(QueueConfigurationException.class)
+			.isThrownBy(() -> yaml("dispatch.rate.cost-header", "tokens"))
+			.withMessageContainingAll("cost-header is tokens", "4:", "no dispatch.rate.cost is set");
+		assertThatExceptionOfType(QueueConfigurationException.class)
+			.isThrownBy(() -> yaml("lanes", "{header: lane, named.test.dispatch.rate.cost-header: tokens}"))
+			.withMessageContainingAll("lane 'test'", "no dispatch.rate.cost is set");
+		assertThatNoException().isThrownBy(() -> Settings.of(Map.of("dispatch.rate.cost-header", "tokens",
+				"lanes.header", "lane", "lanes.serve", "default", "lanes.named.test.dispatch.rate.cost", "5"), false));
+		assertThatNoException()
+			.isThrownBy(() -> settings(WrongKeysTests.yaml("kafka-queue.defaults.dispatch.rate.cost-header: tokens")));
 	}
 
 	@Test

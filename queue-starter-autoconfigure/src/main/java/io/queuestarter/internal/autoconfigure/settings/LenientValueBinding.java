@@ -13,7 +13,9 @@ import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
 import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
+import org.springframework.core.convert.ConverterNotFoundException;
 import org.springframework.util.unit.DataSize;
 
 import io.queuestarter.QueueConfigurationException;
@@ -26,7 +28,8 @@ import io.queuestarter.setting.QueueProperties;
  * values as people write them.
  * <ul>
  * <li>It checks all {@link WrittenNumbers}, and their units.</li>
- * <li>It accepts units such as {@code 5 min} and {@code 10mb}.</li>
+ * <li>It accepts units such as {@code 5 min}, {@code 10mb} and {@code 1MB/s}.</li>
+ * <li>It explains a value that stands in the place of a group of settings.</li>
  * <li>It accepts {@code dlq: name} for {@code dlq.topic: name}.</li>
  * <li>It removes quotes around a list and its elements.</li>
  * <li>It takes an empty value, such as that of <code>${TIMEOUT:}</code>, for an unset
@@ -51,14 +54,35 @@ public final class LenientValueBinding implements ConfigurationPropertiesBindHan
 	}
 
 	/** Parses a text that Spring Boot has refused. Returns null if that fails, too. */
-	private static @Nullable Object parseLeniently(String text, Class<?> type) {
+	private static @Nullable Object parseLeniently(ConfigurationPropertyName name, String text, Class<?> type) {
 		if (type == QueueProperties.Dlq.class) {
 			// As in the annotation, a plain value for 'dlq' is the name of the topic.
 			return text.isEmpty() ? null
 					: new Binder(new MapConfigurationPropertySource(Map.of("dlq.topic", text))).bind("dlq", type)
 						.orElse(null);
 		}
-		return ValueParser.tryParse(text, type).orElse(null);
+		String amount = WrittenNumbers.isPerSecond(name) ? text.replaceFirst("(?i)(/|\\sper\\s)\\s*(s|sec|second)$", "")
+				: text;
+		return ValueParser.tryParse(amount, type).orElse(null);
+	}
+
+	/** Refuses a value for a key that only has other keys below it. */
+	private static void refuseValueOfGroup(ConfigurationPropertyName name, Class<?> type, BindContext context) {
+		List<String> keys = type.isRecord() ? SettingKey.allOf(type).stream().map(SettingKey::name).toList()
+				: List.of("<name>");
+		// A setting may stand in the place of a queue's id or a lane's name.
+		boolean isNamed = type == QueueProperties.class || type == QueueProperties.Lane.class;
+		for (ConfigurationPropertySource source : context.getSources()) {
+			ConfigurationProperty property = source.getConfigurationProperty(name);
+			if (property != null) {
+				throw new QueueConfigurationException(
+						name + " (" + property.getOrigin() + ") is " + property.getValue()
+								+ ", but it is a group of settings.",
+						"Set a key below it, such as " + name + "." + keys.getFirst() + "."
+								+ (isNamed ? KeySuggestion.forKey(name)
+										: (keys.size() > 1) ? " It has: " + String.join(", ", keys) + "." : ""));
+			}
+		}
 	}
 
 	@Override
@@ -99,11 +123,15 @@ public final class LenientValueBinding implements ConfigurationPropertiesBindHan
 				}
 				Class<?> type = target.getType().toClass();
 				boolean hasLenientForm = type == Duration.class || type == DataSize.class
-						|| type == QueueProperties.Dlq.class;
+						|| type == QueueProperties.Dlq.class || WrittenNumbers.isPerSecond(name);
 				Object value = (hasLenientForm && VariableNames.ROOT.isAncestorOf(name))
-						? parseLeniently(text(name, context), type) : null;
+						? parseLeniently(name, text(name, context), type) : null;
 				if (value != null) {
 					return onSuccess(name, target, context, value);
+				}
+				if (error instanceof ConverterNotFoundException && VariableNames.ROOT.isAncestorOf(name)
+						&& (type.isRecord() || type == Map.class)) {
+					refuseValueOfGroup(name, type, context);
 				}
 				ConfigurationProperty property = ourProperty(name, context);
 				if (property != null) {

@@ -149,7 +149,7 @@ public record QueueSettingsResolver(KafkaQueueProperties properties, Environment
 		QueueSettings.Adopted adopted = resolveRetryRule(lookup);
 		normalizeInbox(lookup);
 		normalizeReportTopic(lookup);
-		String rateOwner = RateSettings.resolve(lookup);
+		String rateOwner = RateSettings.resolve(lookup, definition.id());
 		deriveSlots(lookup, definition);
 		deriveBuffers(lookup);
 		lookup.derive("lanes.on-foreign", LaneResolver.defaultForForeign(lookup));

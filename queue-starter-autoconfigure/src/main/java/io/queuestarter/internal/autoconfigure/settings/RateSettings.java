@@ -3,6 +3,8 @@ package io.queuestarter.internal.autoconfigure.settings;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 import io.queuestarter.internal.base.names.WrittenRate;
 
@@ -13,6 +15,8 @@ import io.queuestarter.internal.base.names.WrittenRate;
 final class RateSettings {
 
 	static final String TENANT_RATE = "dispatch.tenant-rate";
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(RateSettings.class);
 
 	private static final String RECORDS = "dispatch.rate.records";
 
@@ -27,18 +31,39 @@ final class RateSettings {
 	 * Returns the name of the lane if it has limits of its own, otherwise "". A lane that
 	 * only reads its costs from another header shares the limits of the queue.
 	 */
-	static String resolve(SettingLookup lookup) {
+	static String resolve(SettingLookup lookup, String id) {
 		positiveRate(lookup, TENANT_RATE);
 		positiveRate(lookup, RECORDS);
 		if (positiveRate(lookup, COST) != null) {
 			lookup.require(lookup.find(COST_HEADER) instanceof String name && !name.isEmpty(), COST_HEADER,
 					"the name of the header with a record's cost, because " + COST + " is set");
 		}
+		else {
+			checkCostHeader(lookup, id);
+		}
 		return Stream.of(RECORDS, COST, "dispatch.rate.size", "dispatch.rate.scope")
 			.map(lookup::laneThatSets)
 			.filter((lane) -> !lane.isEmpty())
 			.findFirst()
 			.orElse("");
+	}
+
+	/**
+	 * Rejects a header of costs that no limit uses. Lanes inherit the queue's header, so
+	 * a limit in any lane is enough. A header from the defaults only causes a warning,
+	 * because it may be meant for other queues.
+	 */
+	private static void checkCostHeader(SettingLookup lookup, String id) {
+		boolean isUsedElsewhere = lookup.isOfLane() ? lookup.laneThatSets(COST_HEADER).isEmpty()
+				: lookup.anyLaneSets(COST);
+		if (isUsedElsewhere || !(lookup.find(COST_HEADER) instanceof String name) || name.isEmpty()) {
+			return;
+		}
+		if (!lookup.isFromDefaults(COST_HEADER)) {
+			throw lookup.superfluous(COST_HEADER, "no " + COST + " is set",
+					"Set " + COST + " to a rate such as 60000/m, or remove the header.");
+		}
+		LOGGER.warn("Queue '{}' ignores kafka-queue.defaults.{}, because it has no {}", id, COST_HEADER, COST);
 	}
 
 	/** Reads a rate, which must be above zero if it is set. */

@@ -388,6 +388,12 @@ final class SettingLookup {
 		return (this.lane != null && keyOf(key).valueIn(this.laneProperties) != null) ? this.lane : "";
 	}
 
+	/** Whether any named lane sets a key, also one that this instance does not serve. */
+	boolean anyLaneSets(String key) {
+		Map<?, ?> lanes = get("lanes.named", Map.class);
+		return lanes.values().stream().anyMatch((each) -> keyOf(key).valueIn((Lane) each) != null);
+	}
+
 	/** Whether a key is set neither for the lane nor for the queue. */
 	boolean isFromDefaults(String key) {
 		return EnumSet.range(Level.LANE, Level.ANNOTATION)

@@ -1,12 +1,10 @@
 package io.queuestarter.internal.autoconfigure.settings;
 
 import java.util.Collection;
-import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 import org.jspecify.annotations.Nullable;
-import org.springframework.boot.context.properties.bind.BindException;
 import org.springframework.boot.context.properties.bind.UnboundConfigurationPropertiesException;
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
@@ -14,7 +12,6 @@ import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
-import org.springframework.core.convert.ConverterNotFoundException;
 
 import io.queuestarter.setting.QueueProperties;
 
@@ -28,25 +25,8 @@ public final class UnknownQueuePropertyFailureAnalyzer
 	/** A key of a lane. */
 	private static final Pattern LANE = Pattern.compile("lanes\\.named\\.(?:\\[[^]]*]|[^.]+)\\.(.+)");
 
-	/**
-	 * Also covers a setting in the place of a queue's id or a lane's name, which Spring
-	 * Boot fails to convert.
-	 */
-	@Override
-	public @Nullable FailureAnalysis analyze(Throwable failure) {
-		BindException binding = findCause(failure, BindException.class);
-		if (binding != null && binding.getCause() instanceof ConverterNotFoundException
-				&& List.of(QueueProperties.class, QueueProperties.Lane.class)
-					.contains(binding.getTarget().getType().toClass())) {
-			String suggestion = KeySuggestion.forKey(binding.getName());
-			if (!suggestion.isEmpty()) {
-				return new FailureAnalysis(
-						binding.getName() + " has a value, but stands where the name of a queue or lane belongs.",
-						"Correct or remove it." + suggestion, binding);
-			}
-		}
-		return super.analyze(failure);
-	}
+	/** A key below a setting of tenants, where the name of a tenant is meant. */
+	private static final Pattern OF_TENANT = Pattern.compile("(.*dispatch\\.tenant-?(rate|max-?in-?flight))[.\\[].+");
 
 	@Override
 	protected @Nullable FailureAnalysis analyze(Throwable rootFailure, UnboundConfigurationPropertiesException cause) {
@@ -64,6 +44,14 @@ public final class UnknownQueuePropertyFailureAnalyzer
 	 */
 	private static FailureAnalysis analyze(ConfigurationProperty property, Throwable cause) {
 		String key = keyOf(property.getName());
+		String found = property.getName() + " is set to '" + property.getValue() + "' (" + property.getOrigin() + ")";
+		Matcher ofTenant = OF_TENANT.matcher(key);
+		if (ofTenant.matches()) {
+			return new FailureAnalysis(found + ", but tenants have no settings of their own.", "Set "
+					+ ofTenant.group(1)
+					+ " to one value for all tenants. To give each tenant its own rate, define a QueueTenantRate bean.",
+					cause);
+		}
 		Matcher ofLane = LANE.matcher(key);
 		Collection<String> known = SettingKey
 			.allOf(ofLane.matches() ? QueueProperties.Lane.class : QueueProperties.class)
@@ -75,9 +63,7 @@ public final class UnknownQueuePropertyFailureAnalyzer
 		boolean isOfQueue = property.getName()
 			.getElement(1, ConfigurationPropertyName.Form.UNIFORM)
 			.matches("defaults|listeners");
-		return new FailureAnalysis(
-				property.getName() + " is set to '" + property.getValue() + "' (" + property.getOrigin()
-						+ "), but there is no such setting" + (ofLane.matches() ? " of a lane." : "."),
+		return new FailureAnalysis(found + ", but there is no such setting" + (ofLane.matches() ? " of a lane." : "."),
 				(!isOfQueue && !suggestion.isEmpty()) ? KeySuggestion.ADVICE + suggestion
 						: KeySuggestion.ADVICE + suggestion + " Settings of a " + (ofLane.matches() ? "lane" : "queue")
 								+ " are: " + String.join(", ", known)

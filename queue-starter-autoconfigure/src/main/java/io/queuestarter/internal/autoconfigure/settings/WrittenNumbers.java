@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.origin.Origin;
 import org.springframework.boot.origin.OriginProvider;
 import org.springframework.boot.origin.TextResourceOrigin;
@@ -45,6 +46,9 @@ final class WrittenNumbers {
 	/** The settings that are a {@link WrittenRate}. */
 	private static final Pattern RATE = Pattern.compile(".*\\.dispatch\\.(rate\\.(records|cost)|tenant-?rate)");
 
+	private static final Pattern PER_SECOND = Pattern
+		.compile("kafka-queue\\.(.*\\.dispatch\\.rate\\.size|dlq\\.merge-?rate)");
+
 	private static final Pattern THOUSANDS = Pattern.compile("[+-]?[1-9]\\d{0,2}([.,']\\d{3})+");
 
 	private final Map<Resource, List<String>> files = new HashMap<>();
@@ -75,7 +79,7 @@ final class WrittenNumbers {
 		}
 		if (text.contains(":")) {
 			throw refusal(property, text, "which YAML reads in base 60, as " + number,
-					"Write a plain number, or a duration such as 90s.");
+					"Write " + (isRate(property) ? WrittenRate.FORMAT : formOf(type)) + ".");
 		}
 		if (text.matches("[+-]?0[\\d_]+") && Math.abs(number.longValue()) > 7 && !isFloating(number)) {
 			throw refusal(property, text, "which YAML reads as the octal number " + number, "Remove the leading 0.");
@@ -88,11 +92,21 @@ final class WrittenNumbers {
 		}
 	}
 
+	private static String formOf(Class<?> type) {
+		return (type == Duration.class) ? "a duration such as 90s"
+				: (type == DataSize.class) ? "a size such as 10MB" : "a plain number";
+	}
+
 	/**
 	 * Whether a setting is a rate, which is a text although it may look like a number.
 	 */
 	static boolean isRate(ConfigurationProperty property) {
 		return RATE.matcher(property.getName().toString()).matches();
+	}
+
+	/** Whether a setting is a size or a whole number that counts per second. */
+	static boolean isPerSecond(ConfigurationPropertyName name) {
+		return PER_SECOND.matcher(name.toString()).matches();
 	}
 
 	/**
@@ -142,6 +156,10 @@ final class WrittenNumbers {
 		if ((type == Duration.class || type == DataSize.class) && text.matches("[+-]?\\d*[.,]\\d.*")) {
 			throw refusal(property, text, "but its number must be whole, and without separators",
 					"Write it in a smaller unit, such as " + ((type == Duration.class) ? "1500ms." : "1536KB."));
+		}
+		if (isPerSecond(property.getName())) {
+			throw refusal(property, text, "but it must be an amount per second",
+					"Write it as in " + ((type == DataSize.class) ? "1MB/s" : "50/s") + ", and convert other periods.");
 		}
 	}
 
