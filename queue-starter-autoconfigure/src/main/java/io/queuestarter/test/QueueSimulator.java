@@ -66,6 +66,14 @@ public final class QueueSimulator implements AutoCloseable {
 
 	private static final Duration STEP = Duration.ofMillis(100);
 
+	/**
+	 * The step of a long wait. It must be shorter than a pause that counts as a freeze.
+	 */
+	private static final Duration LONG_STEP = Duration.ofSeconds(1);
+
+	/** Time without work after which a wait takes long steps. */
+	private static final Duration LONG_WAIT = Duration.ofSeconds(100);
+
 	/** Longest time between two polls while a record is waited for. */
 	private static final Duration MAX_POLL_PAUSE = Duration.ofSeconds(10);
 
@@ -311,7 +319,8 @@ public final class QueueSimulator implements AutoCloseable {
 	/**
 	 * Moves the clock until a condition holds, for at most a day. Polls take most of the
 	 * real time, so they become rare while nothing happens: after a minute without work,
-	 * there is one every six seconds. Timers and the outbox still run in each step.
+	 * there is one every six seconds. Timers and the outbox still run in each step, so
+	 * the steps become longer, too.
 	 */
 	private void advanceUntil(BooleanSupplier condition) {
 		if (!condition.getAsBoolean()) {
@@ -322,7 +331,9 @@ public final class QueueSimulator implements AutoCloseable {
 		Instant nextPoll = now();
 		Instant nextDue = end;
 		while (!condition.getAsBoolean() && now().isBefore(end)) {
-			this.clock.advance(STEP);
+			boolean isLong = now().isAfter(idleSince.plus(LONG_WAIT)) && now().plus(LONG_STEP).isBefore(nextDue)
+					&& now().plus(LONG_STEP).isBefore(end);
+			this.clock.advance(isLong ? LONG_STEP : STEP);
 			boolean isDue = !now().isBefore(nextDue);
 			boolean isIdlePoll = !isDue && !now().isBefore(nextPoll);
 			if (isDue || isIdlePoll || runDueWork()) {

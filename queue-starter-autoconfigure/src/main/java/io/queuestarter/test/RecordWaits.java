@@ -11,6 +11,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.Ordering;
+import io.queuestarter.internal.base.names.WrittenRate;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
@@ -19,6 +20,7 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.failure.FailureRule;
+import io.queuestarter.internal.engine.pace.TenantPace;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
@@ -47,7 +49,7 @@ final class RecordWaits {
 		return unsettled(queue).stream()
 			.filter((delivery) -> delivery.range().partition().equals(partition))
 			.min(Comparator.comparingLong(Delivery::offset))
-			.map((first) -> nameOf(first) + " " + stateOf(first))
+			.map((first) -> nameOf(first) + " " + stateOf(first, queue))
 			.orElseGet(() -> "its next record " + whyNotAdmitted(queue, partition));
 	}
 
@@ -55,8 +57,8 @@ final class RecordWaits {
 		List<Delivery> unsettled = unsettled(queue);
 		for (Delivery delivery : unsettled) {
 			if (isOf(delivery, partition, offset)) {
-				return stateOf(delivery) + blockerOf(delivery, unsettled, queue)
-					.map((first) -> ": " + nameOf(first) + " " + stateOf(first))
+				return stateOf(delivery, queue) + blockerOf(delivery, unsettled, queue)
+					.map((first) -> ": " + nameOf(first) + " " + stateOf(first, queue))
 					.orElse("");
 			}
 		}
@@ -104,12 +106,29 @@ final class RecordWaits {
 		return delivery.range().partition() + "@" + delivery.offset();
 	}
 
-	private static String stateOf(Delivery delivery) {
-		WaitReason reason = OpenRecord.waitOf(delivery);
+	private static String stateOf(Delivery delivery, Queue queue) {
 		String error = delivery.lastError();
-		return "waits for " + ((reason != null) ? reason.text() : "the result of its handler")
-				+ ((error != null) ? ", after " + error : "")
+		return "waits for " + awaitedBy(delivery, queue) + ((error != null) ? ", after " + error : "")
 				+ (FailureRule.HOLDS_KEY.equals(delivery.lastDecision()) ? WHY_HELD : "");
+	}
+
+	/** The reasons for operators do not tell the holds of a tenant apart. */
+	private static String awaitedBy(Delivery delivery, Queue queue) {
+		WaitReason reason = OpenRecord.waitOf(delivery);
+		if (reason != WaitReason.TENANT && !delivery.isHeldForTenant()) {
+			return (reason != null) ? reason.text() : "the result of its handler";
+		}
+		TenantPace pace = queue.engines().get(delivery.context().index()).paceOf(delivery.tenant());
+		String tenant = "tenant '" + delivery.tenant() + "'";
+		return switch (pace.hold()) {
+			case null -> WaitReason.TENANT.text();
+			case PAUSE -> "the end of an operator's pause of " + tenant;
+			case ZERO_RATE -> "a rate above zero for " + tenant;
+			case UNKNOWN_RATE -> "QueueTenantRate to give " + tenant + " a rate";
+			case BUSY -> "the end of the delay that the busy service of " + tenant + " has set";
+			case RATE -> "its turn at the rate of " + tenant
+					+ ((pace.rate() != null) ? ", which is " + WrittenRate.ofPerSecond(pace.rate()).withUnit() : "");
+		};
 	}
 
 	private static String whyNotAdmitted(Queue queue, TopicPartition partition) {

@@ -47,6 +47,12 @@ public class ManualRuntime extends QueueRuntime {
 				return new ClusterAccess(() -> producers, CopyTopics.NONE, null, (group) -> new CompletableFuture<>());
 			}
 
+			/** Recurring questions would look like the work of handlers. */
+			@Override
+			public Executor threadPerTask(String name) {
+				return timer();
+			}
+
 		};
 	}
 
