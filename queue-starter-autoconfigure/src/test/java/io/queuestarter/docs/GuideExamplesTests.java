@@ -71,7 +71,8 @@ class GuideExamplesTests {
 
 	private static void run(Example example, ClassLoader loader) throws IOException {
 		Class<?>[] types = typesOf(example, loader);
-		ClassLoader before = ClassUtils.overrideThreadContextClassLoader(loader);
+		ClassLoader before = ClassUtils.overrideThreadContextClassLoader(
+				example.code().contains("QueueSimulator.of") ? withSettingsOfTests(loader) : loader);
 		try {
 			if (example.code().contains("@Test")) {
 				runTests(types);
@@ -91,6 +92,18 @@ class GuideExamplesTests {
 			Thread.currentThread().setContextClassLoader(before);
 			System.clearProperty("spring.kafka.bootstrap-servers");
 		}
+	}
+
+	/** Adds the {@code application.yml} that the page about tests shows. */
+	private static ClassLoader withSettingsOfTests(ClassLoader loader) throws IOException {
+		Path settings = Files.createTempDirectory(folder, "settings");
+		Files.write(settings.resolve("application.yml"),
+				Examples.BLOCK.matcher(Files.readString(Examples.ROOT.resolve("src/docs/recipes/testing.md")))
+					.results()
+					.filter((block) -> block.group(2).equals("yaml"))
+					.map((block) -> block.group(3))
+					.toList());
+		return new URLClassLoader(new URL[] { settings.toUri().toURL() }, loader);
 	}
 
 	private static Class<?>[] typesOf(Example example, ClassLoader loader) throws IOException {
