@@ -3,7 +3,7 @@ package io.queuestarter;
 /**
  * Which records of a queue run in parallel.
  * <p>
- * With {@link #KEY} and {@link #PARTITION}, a record starts once the record before it is
+ * With any ordering but {@link #UNORDERED}, a record starts once the record before it is
  * settled. Retries therefore keep the order. No attempt starts while an earlier call of
  * its key still runs, even if that call has timed out and ignores its interrupt. An
  * operator's {@code skip} ends that wait.
@@ -41,6 +41,18 @@ public enum Ordering {
 	 * Records of a partition run one at a time, in offset order. Partitions run in
 	 * parallel.
 	 */
-	PARTITION
+	PARTITION,
+
+	/**
+	 * As {@link #KEY}, but a record that waits, for its turn or for a retry, ends as
+	 * <em>superseded</em> once a newer record of its key has been read. A running call is
+	 * not interrupted, and the newest record of each key runs last. Records without a key
+	 * are never superseded, and neither are those of another lane or tenant. A scheduled
+	 * record or a merged dead letter supersedes none.
+	 * <p>
+	 * Startup refuses this ordering with a setting that may keep the newest record from
+	 * the handler: a filter, an interceptor, an inbox or {@code max-age}.
+	 */
+	LATEST
 
 }

@@ -79,6 +79,14 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	}
 
 	/**
+	 * Whether records wait for earlier ones of their key, and for no others.
+	 * @return {@code true} for {@link Ordering#KEY} and {@link Ordering#LATEST}
+	 */
+	public boolean isOrderedByKey() {
+		return this.ordering == Ordering.KEY || this.ordering == Ordering.LATEST;
+	}
+
+	/**
 	 * Whether new records may pass a backlog.
 	 * @return {@code false} with ordering or a delay
 	 */

@@ -4,11 +4,14 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
 import io.queuestarter.internal.engine.handler.AttemptObserver;
@@ -21,6 +24,8 @@ final class AttemptJournal implements AttemptObserver {
 
 	/** Read and written under this object's lock. */
 	private final Map<String, List<AttemptOutcome>> outcomes = new HashMap<>();
+
+	private final Set<String> superseded = ConcurrentHashMap.newKeySet();
 
 	private volatile @Nullable Attempt entered;
 
@@ -52,6 +57,14 @@ final class AttemptJournal implements AttemptObserver {
 			}
 
 		};
+	}
+
+	void superseded(Delivery delivery) {
+		this.superseded.add(key(delivery.source(), delivery.sourceOffset()));
+	}
+
+	boolean isSuperseded(TopicPartition partition, long offset) {
+		return this.superseded.contains(key(partition, offset));
 	}
 
 	synchronized List<AttemptOutcome> of(TopicPartition partition, long offset) {

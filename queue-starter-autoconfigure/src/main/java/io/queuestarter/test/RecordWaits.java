@@ -10,7 +10,6 @@ import java.util.stream.Collectors;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 
-import io.queuestarter.Ordering;
 import io.queuestarter.internal.base.names.WrittenRate;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
@@ -94,7 +93,7 @@ final class RecordWaits {
 
 	/** The first unfinished record of the same key or partition, in an ordered queue. */
 	private static Optional<Delivery> blockerOf(Delivery waiting, List<Delivery> unsettled, Queue queue) {
-		boolean isByKey = queue.settings().properties().ordering() == Ordering.KEY;
+		boolean isByKey = queue.settings().properties().isOrderedByKey();
 		return unsettled.stream()
 			.filter((earlier) -> waiting.waitsFor() == WaitReason.KEY && earlier.offset() < waiting.offset()
 					&& earlier.range().partition().equals(waiting.range().partition())

@@ -23,6 +23,10 @@ import io.queuestarter.internal.engine.queue.Queue;
 record TestBed(AttemptJournal journal, Queues queues, String limit, Supplier<List<Headers>> deadLetters,
 		Consumer<BooleanSupplier> waiter) {
 
+	TestBed {
+		queues.forEachPresentAndFuture((queue) -> queue.outcomes().onSuperseded(journal::superseded));
+	}
+
 	Queue queue(String id) {
 		return this.queues.find(id)
 			.orElseThrow(() -> new IllegalArgumentException("There is no queue '" + id + "'; the ids are "

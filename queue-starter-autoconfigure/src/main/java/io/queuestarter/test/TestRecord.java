@@ -74,13 +74,26 @@ public final class TestRecord {
 		return this;
 	}
 
+	/**
+	 * Waits until a newer record of its key has superseded the record, in a queue with
+	 * {@code ordering = "latest"}.
+	 * @return this record
+	 */
+	public TestRecord awaitSuperseded() {
+		await("superseded", this::isSuperseded);
+		return this;
+	}
+
 	private void await(String what, BooleanSupplier condition) {
 		this.testBed.waiter().accept(() -> condition.getAsBoolean() || hasEnded());
 		if (condition.getAsBoolean()) {
 			return;
 		}
 		String failure = this + " was not " + what;
-		if (!hasEnded()) {
+		if (isSuperseded()) {
+			failure += ", but superseded by a newer record of its key";
+		}
+		else if (!hasEnded()) {
 			failure += " within " + this.testBed.limit() + ": "
 					+ RecordWaits.describe(this.testBed.queues(), this.partition, this.offset);
 		}
@@ -89,7 +102,11 @@ public final class TestRecord {
 	}
 
 	private boolean hasEnded() {
-		return outcomes().contains(AttemptOutcome.ACKED) || isDeadLettered();
+		return outcomes().contains(AttemptOutcome.ACKED) || isSuperseded() || isDeadLettered();
+	}
+
+	private boolean isSuperseded() {
+		return this.testBed.journal().isSuperseded(this.partition, this.offset);
 	}
 
 	private String describeAttempts() {

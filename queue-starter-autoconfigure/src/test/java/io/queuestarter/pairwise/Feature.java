@@ -15,7 +15,7 @@ enum Feature {
 	SMALL_WINDOW, SMALL_BUFFER, FRESH_FIRST, LONG_DELAYS, PARTIAL_HANGS, KILLS, CUT_OFF, DEPLOYMENT, SLOW_TENANT,
 	TENANT_LIMIT, LATE_COMMANDS, LIVE_LIMITS, REPORTS, BAD_PRODUCER, RETRY_ALL, ATTEMPTS, GIVE_UP, CLOCKS,
 	BROKEN_CONSUMER, SILENT_WRITES, LOST_OFFSETS, PROVIDER_DOWN, MAX_AGE, SLOW_DECODING, PARTLY_FAILED_BATCHES,
-	DEFERRED_KEYS, TENANT_RATE;
+	DEFERRED_KEYS, TENANT_RATE, LATEST;
 
 	/**
 	 * Features with which the rules of progress and of fair slots judge most occasions.
@@ -26,7 +26,7 @@ enum Feature {
 	/** Whether startup refuses the combination. */
 	boolean excludes(Feature other) {
 		Set<Feature> pair = EnumSet.of(this, other);
-		return List.of(EnumSet.of(ORDERING, ZONES), EnumSet.of(ORDERING, FRESH_FIRST), EnumSet.of(DELAY, FRESH_FIRST))
+		return List.of(EnumSet.of(ORDERING, ZONES), EnumSet.of(ORDERING, FRESH_FIRST), EnumSet.of(DELAY, FRESH_FIRST), EnumSet.of(LATEST, ZONES), EnumSet.of(LATEST, FRESH_FIRST), EnumSet.of(LATEST, MAX_AGE))
 			.contains(pair);
 	}
 
@@ -77,6 +77,7 @@ enum Feature {
 			case GIVE_UP -> setup.with("retry.give-up-after", variant ? "10s" : "40s");
 			case MAX_AGE -> setup.with("max-age", variant ? "20s" : "90s");
 			case REPORTS -> setup.withReports();
+			case LATEST -> setup.with("ordering", "latest");
 			case DEFERRED_KEYS -> withDeferredKeys(setup, variant);
 		};
 	}

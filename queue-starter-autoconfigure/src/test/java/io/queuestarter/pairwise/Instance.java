@@ -168,6 +168,7 @@ final class Instance {
 			startView(tasks);
 		}
 		this.queue.engines().forEach(this::bind);
+		this.queue.outcomes().onSuperseded((delivery) -> this.world.rules.superseding.superseded(delivery, this));
 		this.queue.bind(CONTAINER, 1);
 		this.queue.consumers()
 			.sessionPolicy(new FakeSession(this.queue.settings().properties().takeoverTime() != null));

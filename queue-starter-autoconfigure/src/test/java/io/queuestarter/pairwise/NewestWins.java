@@ -81,7 +81,7 @@ final class NewestWins {
 	}
 
 	/** The queue has read the record again, and decided about it without a call. */
-	void deadLettered(Trip trip) {
+	void endedWithoutCall(Trip trip) {
 		this.overwritten.remove(trip);
 	}
 

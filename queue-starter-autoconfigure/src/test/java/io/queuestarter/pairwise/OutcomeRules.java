@@ -102,6 +102,7 @@ final class OutcomeRules {
 		boolean agrees = switch (outcome.kind()) {
 			case PROCESSED, MERGED -> trip.successes > 0;
 			case DEAD_LETTERED -> trip.deadLettered != Trip.NEVER;
+			case SUPERSEDED -> trip.isSuperseded && (!isReported || this.mayBeUnknown.contains(trip));
 			case SKIPPED -> trip.command == Command.Action.SKIP && trip.successes == 0;
 			case UNFINISHED -> !isReported || trip.mostOpenCopies() > 0;
 			case UNKNOWN -> !isReported || this.mayBeUnknown.contains(trip);

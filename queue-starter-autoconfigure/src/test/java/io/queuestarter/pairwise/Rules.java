@@ -57,6 +57,8 @@ final class Rules {
 
 	final NewestWins newestWins;
 
+	final SupersedingRules superseding;
+
 	final TenantRateRule tenantRate;
 
 	final RunningCalls calls = new RunningCalls(this);
@@ -94,6 +96,7 @@ final class Rules {
 		this.attempts = new AttemptRules(world, this);
 		this.slots = new IdleSlots(world, this);
 		this.newestWins = new NewestWins(world, this);
+		this.superseding = new SupersedingRules(world, this);
 		this.tenantRate = new TenantRateRule(world, this);
 	}
 
@@ -223,6 +226,7 @@ final class Rules {
 	void started(List<Handler.Run> call) {
 		this.running.removeIf(Handler.Run::hasFreedItsSlot);
 		this.calls.started(call);
+		this.superseding.started(call);
 		Set<Trip> before = new HashSet<>();
 		for (Handler.Run run : call) {
 			Trip trip = run.trip();
@@ -359,7 +363,7 @@ final class Rules {
 	List<Object> orderKey(Trip trip) {
 		return switch (this.world.settings.properties().ordering()) {
 			case UNORDERED -> null;
-			case KEY -> List.of(trip.source(), trip.lane, Optional.ofNullable(trip.key));
+			case KEY, LATEST -> List.of(trip.source(), trip.lane, Optional.ofNullable(trip.key));
 			case PARTITION -> List.of(trip.source(), trip.lane);
 		};
 	}
@@ -410,8 +414,9 @@ final class Rules {
 		this.running.removeIf(Handler.Run::hasFreedItsSlot);
 		for (Instance instance : this.world.instances) {
 			require(instance.queue.failure() == null, "The queue failed: %s", instance.queue.failure());
+			// concepts/order.md, "Only the newest": a commit may leave superseded records out.
 			instance.queue.partitions()
-				.forEach((view) -> require(!view.commit().truncated(),
+				.forEach((view) -> require(!view.commit().truncated() || this.superseding.applies(),
 						"Finished work stays finished: the commit of %s is truncated", view.partition()));
 			instance.queue.records().forEach((records) -> records.first(20).forEach(this::requireReason));
 		}
@@ -463,7 +468,7 @@ final class Rules {
 						|| this.world.millis() < this.disturbed;
 				case TENANT -> lane(trip).properties().dispatch().tenantMaxInFlight() != null
 						|| this.world.wasBusy(trip.tenant, IdleSlots.REFUSAL_MILLIS) || mayBeSilent(trip);
-				case RETRY, RETRY_AFTER -> !trip.starts.isEmpty();
+				case RETRY, RETRY_AFTER -> !trip.starts.isEmpty() || this.superseding.followsAttempt(trip);
 				case FOREIGN_LANE, UNREADABLE -> false;
 				default -> true;
 			};

@@ -131,6 +131,9 @@ final class Trip {
 
 	boolean isMerged;
 
+	/** Whether a newer record of its key has superseded it. */
+	boolean isSuperseded;
+
 	/** Time of the last request for a retry. */
 	long failed = NEVER;
 
@@ -175,11 +178,11 @@ final class Trip {
 
 	/** After a crash, both a record and its copy may be unsettled. */
 	int mostOpenCopies() {
-		return Math.max(0, 1 + this.causesToRepeat - this.successes - ((this.letter != null) ? 1 : 0));
+		return Math.max(0, 1 + this.causesToRepeat - this.successes - ((this.letter != null || this.isSuperseded) ? 1 : 0));
 	}
 
 	boolean isFinished() {
-		return this.processed != NEVER || this.letter != null;
+		return this.processed != NEVER || this.letter != null || this.isSuperseded;
 	}
 
 	TopicPartition source() {

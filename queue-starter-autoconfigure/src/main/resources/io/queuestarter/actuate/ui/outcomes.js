@@ -5,7 +5,7 @@ import { time, waits } from './words.js';
 
 /** @type {Record<string, [string, string]>} */
 const OUTCOMES = { PROCESSED: ['processed', 'good'], MERGED: ['retried, then processed', 'good'], SENT: ['sent to a topic', ''], DEAD_LETTERED: ['dead-lettered', 'bad'],
-  PURGED: ['deleted, not processed', 'bad'], SKIPPED: ['skipped', 'bad'], RECOVERED: ['failed, left to the recoverer', 'bad'], FILTERED: ['filtered out', ''],
+  PURGED: ['deleted, not processed', 'bad'], SKIPPED: ['skipped', 'bad'], RECOVERED: ['failed, left to the recoverer', 'bad'], FILTERED: ['filtered out', ''], SUPERSEDED: ['superseded', ''],
   TOO_OLD: ['too old, skipped', 'bad'], DUPLICATE: ['duplicate', ''], OTHER_LANE: ['for another lane', ''], UNACKNOWLEDGED: ['delivered, not acknowledged', ''] };
 
 /** @type {Record<string, string>} */

@@ -6,7 +6,6 @@ import java.util.stream.Stream;
 
 import org.apache.kafka.common.TopicPartition;
 
-import io.queuestarter.Ordering;
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.engine.delivery.WaitReason;
@@ -91,7 +90,7 @@ public final class RecordActions {
 	}
 
 	public static boolean isByKey(Queue queue) {
-		return queue.settings().properties().ordering() == Ordering.KEY;
+		return queue.settings().properties().isOrderedByKey();
 	}
 
 }

@@ -69,7 +69,7 @@ public record QueueSettingsResolver(KafkaQueueProperties properties, Environment
 
 	private static final String TAKEOVER_TIME = "takeover-time";
 
-	private static final int RECORDS_WITH_ORDERED_TENANTS = 100_000;
+	private static final int RECORDS_READ_FAR_AHEAD = 100_000;
 
 	private static final String TOPIC = "[a-zA-Z0-9._-]+";
 
@@ -162,6 +162,9 @@ public record QueueSettingsResolver(KafkaQueueProperties properties, Environment
 			throw lookup.superfluous("max-age", "there is no dead-letter topic for older records",
 					"Set on-too-old to skip if they may be lost. Otherwise set max-age to 0s, or switch dead letters on.");
 		}
+		if (values.ordering() == Ordering.LATEST) {
+			checkLatest(lookup, values);
+		}
 		boolean pauses = values.retry().rule() == QueueProperties.RetryRule.QUEUE;
 		return new QueueSettings(definition.id(), values, rateOwner,
 				new OutageSettings(breakerName, values.circuitBreaker().keyHeader(), pauses, values.dlq().enabled(),
@@ -169,6 +172,25 @@ public record QueueSettingsResolver(KafkaQueueProperties properties, Environment
 						values.circuitBreaker().reportAllSuccesses()),
 				retry(lookup, values, definition.id()), LaneSettings.NONE, lookup.origins(), adopted,
 				definition.lettersOf() != null);
+	}
+
+	/** Rejects the settings with which the newest record of a key may never run. */
+	private static void checkLatest(SettingLookup lookup, QueueProperties values) {
+		if (lookup.adopted() != null) {
+			throw lookup.superfluous("ordering",
+					"the container of an adopted @KafkaListener may drop the newest record of a key",
+					"Annotate the method with @QueueListener, or set ordering to key.");
+		}
+		if (!values.inbox().equals("none")) {
+			throw lookup.superfluous("inbox",
+					"ordering is latest: a duplicate would supersede a newer record, and then not run",
+					"Set inbox to none for this queue, or ordering to key.");
+		}
+		if (!values.maxAge().isZero()) {
+			throw lookup.superfluous("max-age",
+					"ordering is latest: the newest record of a key could expire after it has superseded the others",
+					"Set max-age to 0s for this queue, or ordering to key.");
+		}
 	}
 
 	/**
@@ -313,9 +335,11 @@ public record QueueSettingsResolver(KafkaQueueProperties properties, Environment
 		lookup.derive("ledger.capacity", Integer.MAX_VALUE);
 		// No record of a slow tenant can move aside, so only the window and the bytes
 		// limit what is read behind them.
-		boolean hasOrderedTenants = lookup.get("ordering", Ordering.class) != Ordering.UNORDERED && !lookup.isOfLane()
+		Ordering ordering = lookup.get("ordering", Ordering.class);
+		boolean hasOrderedTenants = ordering != Ordering.UNORDERED && !lookup.isOfLane()
 				&& lookup.queueHas(TENANT_HEADER);
-		int records = hasOrderedTenants ? lookup.derive("buffer.max-records", RECORDS_WITH_ORDERED_TENANTS)
+		// Only a record that has been read can supersede another.
+		int records = (hasOrderedTenants || ordering == Ordering.LATEST) ? lookup.derive("buffer.max-records", RECORDS_READ_FAR_AHEAD)
 				: lookup.get("buffer.max-records", Integer.class);
 		String key = "buffer.partition.max-records";
 		int partitionRecords = lookup.derive(key, Math.max(1, records / 2));

@@ -13,7 +13,6 @@ import java.util.function.Predicate;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 
-import io.queuestarter.Ordering;
 import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.Scan;
@@ -53,7 +52,7 @@ final class Tombstones {
 	Tombstones(Queue queue, TopicPartition partition) {
 		this.queue = queue;
 		this.partition = partition;
-		this.isByKey = queue.settings().properties().ordering() == Ordering.KEY;
+		this.isByKey = queue.settings().properties().isOrderedByKey();
 	}
 
 	/**

@@ -11,6 +11,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.Ordering;
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.base.log.LogLimit;
@@ -73,6 +74,9 @@ public final class Admission {
 		ScheduleRules schedule = new ScheduleRules(isOrdered, admissionSettings.hasNoRate(), this::retryCutOff, time);
 		Rule ending = (delivery, record, lane) -> directives.get(delivery.context().index()).check(delivery);
 		// @formatter:off
+		if (settings.ordering() == Ordering.LATEST) {
+			add(NewestOfKey::mark,                                               Kind.SOURCE);
+		}
 		add(admissionSettings.neighbours(),                                                 Kind.SOURCE);
 		add(new OtherGroupRule(admissionSettings.group()),                                  Kind.SIDE, Kind.SCHEDULED);
 		add(Admission::keepIfUnreadable,                                         Kind.SIDE, Kind.SCHEDULED);

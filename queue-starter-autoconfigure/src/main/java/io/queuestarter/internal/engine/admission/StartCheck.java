@@ -82,6 +82,7 @@ public final class StartCheck implements StartCondition {
 			return request.circuit();
 		}
 		this.dispatcher.refund(delivery);
+		this.dispatcher.supersedeIfOutdated(delivery);
 		return null;
 	}
 
@@ -100,6 +101,7 @@ public final class StartCheck implements StartCondition {
 		return isCheckedIfLetter(request) && request.delivery().range().ranges().admitOrPark(request)
 				&& (this.keyDirectives == null || this.keyDirectives.admitOrPark(request))
 				&& (this.maxAge == null || this.maxAge.admitOrPark(request)) && isKeyFree(request)
+				&& this.parkedRecords.admitAfterPredecessors(request.delivery())
 				&& this.parkedRecords.scopeLimits().admitOrPark(request)
 				&& this.parkedRecords.inOutage().admitOrPark(request);
 	}

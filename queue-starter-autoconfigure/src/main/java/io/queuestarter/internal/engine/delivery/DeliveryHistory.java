@@ -55,6 +55,12 @@ public abstract class DeliveryHistory extends PolledRecord {
 	/** Volatile; set once. */
 	private volatile boolean isTurnChecked;
 
+	/** Set before the delivery is dispatched. */
+	private boolean isPlain;
+
+	/** Volatile; written under the dispatcher's lock. */
+	private volatile @Nullable Predecessors predecessors;
+
 	DeliveryHistory(PartitionRange range, ConsumerRecord<byte[], byte[]> record, RecordContext context, int size,
 			long admittedNanos) {
 		super(range, record, context, size, admittedNanos);
@@ -71,6 +77,38 @@ public abstract class DeliveryHistory extends PolledRecord {
 
 	public void markTurnChecked() {
 		this.isTurnChecked = true;
+	}
+
+	/**
+	 * Whether it may supersede older records of its key. Only {@code ordering = "latest"}
+	 * has such records.
+	 */
+	public boolean isPlain() {
+		return this.isPlain;
+	}
+
+	public void setPlain(boolean isPlain) {
+		this.isPlain = isPlain;
+	}
+
+	/** Notes records that it has superseded. */
+	public void succeed(Predecessors superseded) {
+		Predecessors known = this.predecessors;
+		this.predecessors = (known != null) ? known.after(superseded) : superseded;
+	}
+
+	/** The records that it has superseded, or null. */
+	public @Nullable Predecessors predecessors() {
+		return this.predecessors;
+	}
+
+	/**
+	 * Whether it has superseded a record that had failed. Its own failure is then no news
+	 * about the service.
+	 */
+	public boolean followsFailure() {
+		Predecessors known = this.predecessors;
+		return known != null && known.hasFailure();
 	}
 
 	final @Nullable WaitReason reason() {

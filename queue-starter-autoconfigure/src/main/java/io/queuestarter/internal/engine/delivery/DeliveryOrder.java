@@ -24,7 +24,7 @@ public record DeliveryOrder(boolean byKey) implements TaskOrder<Delivery> {
 	public static @Nullable DeliveryOrder of(Ordering ordering) {
 		return switch (ordering) {
 			case UNORDERED -> null;
-			case KEY -> new DeliveryOrder(true);
+			case KEY, LATEST -> new DeliveryOrder(true);
 			case PARTITION -> new DeliveryOrder(false);
 		};
 	}
@@ -80,6 +80,11 @@ public record DeliveryOrder(boolean byKey) implements TaskOrder<Delivery> {
 	/** The digest of a result of {@link #keyOf(TopicPartition, byte[])}. */
 	public static long digestOfKey(Object orderKey) {
 		return Digests.ofKey(((RecordKey) orderKey).key);
+	}
+
+	/** Whether an order key is the null key or empty. */
+	public static boolean isBlank(Object orderKey) {
+		return ((RecordKey) orderKey).length == 0;
 	}
 
 	/** Creates the key by which a record is ordered. An empty key is not the null key. */

@@ -78,6 +78,9 @@ public final class Dispatcher<T> {
 
 	private final @Nullable TaskOrder<T> order;
 
+	/** Set once, before the first task; null if every task runs. */
+	private @Nullable Superseding<T> superseding;
+
 	private final SlotQuota retryQuota;
 
 	/** The quota of the queues that run only while no regular task waits. */
@@ -120,6 +123,34 @@ public final class Dispatcher<T> {
 				(this.batches != null) ? this.batches::work : new SingleTaskWorkers<>(this, runner));
 		this.order = order;
 		this.retryQuota = new SlotQuota(Math.max(1, maxInFlight / RETRY_SHARE));
+	}
+
+	/**
+	 * Lets later tasks of a key replace those that wait. It needs an order. Call it
+	 * before the first regular queue is opened.
+	 */
+	public void supersedeBy(Superseding<T> rule) {
+		Objects.requireNonNull(this.keyOrdering).supersedeBy(rule);
+		this.superseding = rule;
+	}
+
+	/**
+	 * Ends a task that has begun to wait outside the dispatcher, if a later one of its key
+	 * supersedes it.
+	 */
+	public void supersedeIfOutdated(T task) {
+		if (this.superseding != null) {
+			endAll(read(this.keyOrdering, (keys) -> keys.claimSuperseded(List.of(task)), List.of()));
+		}
+	}
+
+	boolean supersedes() {
+		return this.superseding != null;
+	}
+
+	/** Ends superseded tasks. The caller must not hold the lock. */
+	void endAll(List<T> superseded) {
+		superseded.forEach((task) -> Objects.requireNonNull(this.superseding).end(task));
 	}
 
 	/**

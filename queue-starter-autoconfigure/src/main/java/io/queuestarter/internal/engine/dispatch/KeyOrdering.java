@@ -1,15 +1,20 @@
 package io.queuestarter.internal.engine.dispatch;
 
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 
 import org.jspecify.annotations.Nullable;
@@ -27,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  * An <em>overtaker</em> takes the key from an owner with a later position, as soon as no
  * task of the key has a slot. That owner becomes its first companion, and so runs next.
  * <p>
+ * With {@link Superseding}, a follower ends the tasks before it that wait. They pass the
+ * key on as any finished task does.
+ * <p>
  * A key is stored only while one of its tasks is unfinished. The {@link Dispatcher}'s
  * lock guards all state.
  */
@@ -42,9 +50,65 @@ final class KeyOrdering<T> {
 	/** Number of tasks that wait for their key. */
 	private int waiting;
 
+	private @Nullable Superseding<T> superseding;
+
 	KeyOrdering(TaskOrder<T> order, WaitingTasks<T> waitingTasks) {
 		this.order = order;
 		this.waitingTasks = waitingTasks;
+	}
+
+	void supersedeBy(Superseding<T> rule) {
+		this.superseding = rule;
+	}
+
+	/** Creates a collection for tasks that wait for a slot. */
+	Queue<T> newLine() {
+		return (this.superseding != null) ? new KeyedLine<>(this.order) : new ArrayDeque<>(2);
+	}
+
+	/**
+	 * Claims the superseded tasks with the keys of these tasks.
+	 * @return the tasks that the caller must end, the newest of each key first
+	 */
+	List<T> claimSuperseded(Collection<? extends T> tasks) {
+		Superseding<T> rule = this.superseding;
+		if (rule == null) {
+			return List.of();
+		}
+		List<T> claimed = new ArrayList<>();
+		Set<KeyState<T>> seen = new HashSet<>();
+		for (T task : tasks) {
+			KeyState<T> keyState = isSupersedable(task) ? this.keyStates.get(this.order.keyOf(task)) : null;
+			if (keyState != null && peek(keyState.followers) != null && seen.add(keyState)) {
+				claimSuperseded(keyState, rule, claimed);
+			}
+		}
+		return claimed;
+	}
+
+	private void claimSuperseded(KeyState<T> keyState, Superseding<T> rule, List<T> claimed) {
+		Map<Object, T> newest = new HashMap<>(2);
+		BiPredicate<T, Boolean> claim = (older, hasSlot) -> {
+			T newer = newest.get(rule.scopeOf(older));
+			return newer != null && rule.claim(older, newer, hasSlot) && claimed.add(older);
+		};
+		for (Follower<T> follower : keyState.followers().reversed()) {
+			if (!claim.test(follower.task(), false) && rule.maySupersede(follower.task())) {
+				newest.putIfAbsent(rule.scopeOf(follower.task()), follower.task());
+			}
+		}
+		if (keyState.companions != null) {
+			keyState.companions.forEach((companion) -> claim.test(companion.task, false));
+		}
+		T owner = keyState.task;
+		if (claim.test(owner, keyState.slots > 0 && keyState.queue == null)
+				&& !rule.keepsPlace(Objects.requireNonNull(newest.get(rule.scopeOf(owner))))) {
+			this.waitingTasks.remove(keyState.lastQueue, owner);
+		}
+	}
+
+	private boolean isSupersedable(T task) {
+		return this.superseding != null && this.superseding.scopeOf(task) != null;
 	}
 
 	/** Adds tasks. Tasks that need not wait for their key go to their queue. */
@@ -115,7 +179,7 @@ final class KeyOrdering<T> {
 	 */
 	@Nullable Follower<T> join(T task, Predicate<T> mayStart) {
 		KeyState<T> keyState = stateOf(task);
-		if (keyState == null || !keyState.isAboutToRun() || peek(keyState.overtakers) != null) {
+		if (keyState == null || !keyState.isAboutToRun() || peek(keyState.overtakers) != null || isSupersedable(task)) {
 			return null;
 		}
 		Follower<T> next = peek(keyState.followers);
@@ -152,6 +216,22 @@ final class KeyOrdering<T> {
 		// Companions wait for the owner, not the other way round.
 		if (keyState != null && keyState.task == task) {
 			queueNext(keyState);
+		}
+		else if (isSupersedable(task) && this.order.isFinished(task)) {
+			forgetFollower(task);
+		}
+	}
+
+	/** Superseded tasks end from the newest on, so the search is short. */
+	private void forgetFollower(T task) {
+		Iterator<Follower<T>> newestFirst = followersOf(task).descendingIterator();
+		while (newestFirst.hasNext()) {
+			Follower<T> follower = newestFirst.next();
+			if (follower.task() == task) {
+				newestFirst.remove();
+				uncountWaiting(follower.queue());
+				return;
+			}
 		}
 	}
 

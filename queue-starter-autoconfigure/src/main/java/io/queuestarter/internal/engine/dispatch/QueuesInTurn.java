@@ -35,8 +35,9 @@ final class QueuesInTurn<T> extends WaitingTasks<T> {
 
 	@Override
 	void add(TaskQueue<T> queue, T task) {
+		int before = queue.tasks.size();
 		queue.tasks.add(task);
-		added(queue, 1);
+		added(queue, queue.tasks.size() - before);
 	}
 
 	private void added(TaskQueue<T> queue, int tasks) {
@@ -62,7 +63,16 @@ final class QueuesInTurn<T> extends WaitingTasks<T> {
 	void drop(TaskQueue<T> queue, Predicate<? super T> shouldDrop) {
 		int before = queue.tasks.size();
 		queue.tasks.removeIf(shouldDrop);
-		count(queue, queue.tasks.size() - before);
+		removed(queue, before - queue.tasks.size());
+	}
+
+	@Override
+	void remove(TaskQueue<T> queue, T task) {
+		removed(queue, queue.tasks.remove(task) ? 1 : 0);
+	}
+
+	private void removed(TaskQueue<T> queue, int tasks) {
+		count(queue, -tasks);
 		if (queue.tasks.isEmpty()) {
 			leaveRing(queue);
 		}

@@ -3,6 +3,7 @@ package io.queuestarter.internal.engine.dispatch;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 
@@ -20,7 +21,7 @@ public final class TaskQueue<T> {
 	 * Empty if the dispatcher has tenants, because {@link TenantsInTurn} then holds the
 	 * tasks.
 	 */
-	final ArrayDeque<T> tasks = new ArrayDeque<>();
+	final Queue<T> tasks;
 
 	/**
 	 * Number of waiting tasks at which the dispatcher's listener is called, so that the
@@ -73,11 +74,17 @@ public final class TaskQueue<T> {
 
 	TaskQueue(Dispatcher<T> dispatcher, int lowMark, boolean regular, Buffer buffer, SlotQuota quota, int rank) {
 		this.dispatcher = dispatcher;
+		this.tasks = newLine();
 		this.lowMark = lowMark;
 		this.regular = regular;
 		this.buffer = buffer;
 		this.quota = quota;
 		this.rank = rank;
+	}
+
+	/** Creates a collection for tasks that wait for a slot. */
+	Queue<T> newLine() {
+		return (this.dispatcher.keyOrdering != null) ? this.dispatcher.keyOrdering.newLine() : new ArrayDeque<>(2);
 	}
 
 	/**
@@ -87,6 +94,7 @@ public final class TaskQueue<T> {
 	 */
 	public void submit(Collection<? extends T> added) {
 		int workersToStart;
+		List<T> superseded = List.of();
 		this.dispatcher.lock.lock();
 		try {
 			if (this.closed || added.isEmpty()) {
@@ -97,6 +105,7 @@ public final class TaskQueue<T> {
 			}
 			else {
 				this.dispatcher.keyOrdering.enter(this, added);
+				superseded = this.dispatcher.keyOrdering.claimSuperseded(added);
 				this.dispatcher.signalFollowers();
 			}
 			workersToStart = this.dispatcher.reserveWorkers();
@@ -104,7 +113,12 @@ public final class TaskQueue<T> {
 		finally {
 			this.dispatcher.lock.unlock();
 		}
-		this.dispatcher.workers.start(workersToStart);
+		try {
+			this.dispatcher.workers.start(workersToStart);
+		}
+		finally {
+			this.dispatcher.endAll(superseded);
+		}
 	}
 
 	/** Adds one task, like {@link #submit(Collection)}. */
@@ -182,6 +196,11 @@ public final class TaskQueue<T> {
 	 */
 	public int buffered() {
 		return this.dispatcher.locked(() -> this.dispatcher.waitingTasks.sizeBelowLimit(this));
+	}
+
+	/** Number of {@link #buffered} tasks, if later tasks may supersede them; else 0. */
+	public int supersedable() {
+		return this.dispatcher.supersedes() ? buffered() : 0;
 	}
 
 	/** The first reason that keeps a submitted task from getting a slot. */

@@ -1,6 +1,6 @@
 package io.queuestarter.internal.engine.dispatch;
 
-import java.util.ArrayDeque;
+import java.util.Queue;
 
 /**
  * The waiting tasks of one tenant in one queue. The {@link Dispatcher}'s lock guards all
@@ -12,7 +12,7 @@ final class TenantTasks<T> {
 
 	final TaskQueue<T> queue;
 
-	final ArrayDeque<T> tasks = new ArrayDeque<>(2);
+	final Queue<T> tasks;
 
 	/** Whether the tenant was held while any of these tasks waited. */
 	boolean wasHeld;
@@ -20,6 +20,7 @@ final class TenantTasks<T> {
 	TenantTasks(String tenant, TaskQueue<T> queue) {
 		this.tenant = tenant;
 		this.queue = queue;
+		this.tasks = queue.newLine();
 	}
 
 }

@@ -334,10 +334,22 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 		Content<T> content = this.contents.computeIfAbsent(queue, (same) -> new Content<>());
 		TenantTasks<T> tenantTasks = content.byTenant.computeIfAbsent(tenantOf(task),
 				(name) -> new TenantTasks<>(name, queue));
+		int before = tenantTasks.tasks.size();
 		tenantTasks.tasks.add(task);
 		tenantTasks.wasHeld |= this.held.contains(tenantTasks.tenant);
-		content.size++;
-		updateOrder(tenantTasks, 1, false);
+		if (tenantTasks.tasks.size() > before) {
+			content.size++;
+			updateOrder(tenantTasks, 1, false);
+		}
+	}
+
+	@Override
+	void remove(TaskQueue<T> queue, T task) {
+		Content<T> content = this.contents.get(queue);
+		TenantTasks<T> tenantTasks = (content != null) ? content.byTenant.get(tenantOf(task)) : null;
+		if (tenantTasks != null && tenantTasks.tasks.remove(task)) {
+			removed(tenantTasks, 1);
+		}
 	}
 
 	@Override

@@ -57,6 +57,9 @@ abstract sealed class WaitingTasks<T> permits QueuesInTurn, TenantsInTurn {
 
 	abstract void add(TaskQueue<T> queue, T task);
 
+	/** Drops one task, if it waits in this queue. */
+	abstract void remove(TaskQueue<T> queue, T task);
+
 	/** Drops matching tasks of a queue. */
 	abstract void drop(TaskQueue<T> queue, Predicate<? super T> shouldDrop);
 

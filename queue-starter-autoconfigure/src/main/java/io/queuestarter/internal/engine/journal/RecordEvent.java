@@ -84,6 +84,9 @@ public record RecordEvent(Kind kind, @Nullable Instant at, @Nullable String by, 
 		/** An operator skipped it. */
 		SKIPPED,
 
+		/** A newer record of its key was read while it waited. */
+		SUPERSEDED,
+
 		/** The inbox already had its id. */
 		DUPLICATE,
 

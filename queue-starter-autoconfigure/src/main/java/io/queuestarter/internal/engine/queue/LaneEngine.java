@@ -15,12 +15,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.kafka.support.KafkaUtils;
 
+import io.queuestarter.Ordering;
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.admission.InboxQuestions;
 import io.queuestarter.internal.engine.admission.KeyDirectives;
 import io.queuestarter.internal.engine.admission.Lane;
 import io.queuestarter.internal.engine.admission.LetterTurns;
 import io.queuestarter.internal.engine.admission.MaxAgeRule;
+import io.queuestarter.internal.engine.admission.NewestOfKey;
 import io.queuestarter.internal.engine.admission.ProcessedRecords;
 import io.queuestarter.internal.engine.admission.RecordCosts;
 import io.queuestarter.internal.engine.admission.StartCheck;
@@ -210,6 +212,9 @@ public final class LaneEngine {
 		this.concurrencyLimit = new ConcurrencyLimit(this.dispatcher,
 				settings.properties().dispatch().adaptive().enabled(), runtime.time().nanoTime());
 		this.parkedRecords = new ParkedRecords(runtime.timer(), this.dispatcher, time);
+		if (settings.properties().ordering() == Ordering.LATEST) {
+			this.dispatcher.supersedeBy(new NewestOfKey(this.parkedRecords, this.outcomes));
+		}
 		this.circuits = runtime.circuits(settings);
 		this.circuits.onChange(() -> this.concurrencyLimit.beginSlowStart(runtime.time().nanoTime()));
 		QueueSettings.Retry retry = settings.retry();

@@ -19,7 +19,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.kafka.listener.MessageListenerContainer;
 
-import io.queuestarter.Ordering;
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.clock.TimeWithSkew;
 import io.queuestarter.internal.base.cluster.ClusterLink;
@@ -124,7 +123,7 @@ public final class Queue {
 		this.topics = new QueueTopics(settings, sources, sideTopics, neighbours, this.lanes, this.lifecycle::fail);
 		this.consumers = new Consumers(settings, this.lanes, this.topics, runtime, new Consumers.Links(group, this.time,
 				access, this.findings, this.lifecycle::isOutOfMemory, this::events));
-		this.figures = new QueueFigures(this.lanes, this.consumers, settings.properties().ordering() == Ordering.KEY,
+		this.figures = new QueueFigures(this.lanes, this.consumers, settings.properties().isOrderedByKey(),
 				this.time);
 		this.servedLanes = settings.lanes().served().isEmpty() ? List.of()
 				: IntStream.range(0, this.lanes.engines().size())

@@ -70,7 +70,7 @@ public final class BacklogStrategies {
 
 		boolean keepsOrder = switch (settings.ordering()) {
 			case UNORDERED -> false;
-			case KEY, PARTITION -> true;
+			case KEY, PARTITION, LATEST -> true;
 		};
 		this.partyHeaders = keepsOrder ? List.of() : settings.partyHeaders();
 		RefetchSelector selector = new RefetchSelector(lanes, blockers, refetcher, surplus, keepsOrder);
@@ -79,7 +79,7 @@ public final class BacklogStrategies {
 			this.ofCopies = this.ofSource;
 			// It defers no party, but finishes those of a former owner without ordering.
 			this.ofParties = this.ofSource;
-			this.ordered = new OrderedBacklogs(lanes, settings.ordering() == Ordering.KEY, refetcher,
+			this.ordered = new OrderedBacklogs(lanes, settings.ordering() != Ordering.PARTITION, refetcher,
 					settings.mayReread());
 		}
 		else {

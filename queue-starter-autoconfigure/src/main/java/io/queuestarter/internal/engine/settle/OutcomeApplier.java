@@ -43,6 +43,7 @@ record OutcomeApplier(Dispatcher<Delivery> dispatcher, Outcomes outcomes, Consum
 			consequence.run();
 			if (attempt.delivery().state() != DeliveryState.SETTLED && !attempt.delivery().awaitsResult()) {
 				this.outcomes.unfinished(attempt);
+				this.dispatcher.supersedeIfOutdated(attempt.delivery());
 			}
 		}
 		catch (Throwable ex) {

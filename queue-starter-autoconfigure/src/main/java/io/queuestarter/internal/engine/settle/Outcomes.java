@@ -2,6 +2,7 @@ package io.queuestarter.internal.engine.settle;
 
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 
 import org.jspecify.annotations.Nullable;
@@ -25,6 +26,8 @@ public final class Outcomes {
 
 	private final LongAdder duplicates = new LongAdder();
 
+	private final LongAdder superseded = new LongAdder();
+
 	private final LongAdder timedOut = new LongAdder();
 
 	private final LongAdder recovered = new LongAdder();
@@ -36,6 +39,10 @@ public final class Outcomes {
 	private final List<Outcomes> parts;
 
 	private final RecordJournal journal;
+
+	/** Volatile; only the test kit listens. */
+	private volatile Consumer<Delivery> supersededListener = (delivery) -> {
+	};
 
 	/**
 	 * Creates counters that include the counts of others.
@@ -131,6 +138,22 @@ public final class Outcomes {
 		this.acknowledged.increment();
 	}
 
+	/** Counts a record that a newer one of its key has superseded. */
+	public void superseded(Delivery delivery) {
+		if (delivery.isBegun()) {
+			this.journal.add(delivery, RecordEvent.Kind.ATTEMPTED);
+		}
+		this.journal.add(delivery, RecordEvent.Kind.SUPERSEDED);
+		this.superseded.increment();
+		this.supersededListener.accept(delivery);
+	}
+
+	/** Sets who hears of each superseded record, also of those of the parts. */
+	public void onSuperseded(Consumer<Delivery> listener) {
+		this.supersededListener = listener;
+		this.parts.forEach((part) -> part.onSuperseded(listener));
+	}
+
 	void timedOut() {
 		this.timedOut.increment();
 	}
@@ -172,6 +195,11 @@ public final class Outcomes {
 	/** Records skipped because the inbox contains their id. */
 	public long duplicateCount() {
 		return sum(this.duplicates, Outcomes::duplicateCount);
+	}
+
+	/** Records that a newer one of their key has superseded. */
+	public long supersededCount() {
+		return sum(this.superseded, Outcomes::supersededCount);
 	}
 
 	/** Attempts that timed out. */

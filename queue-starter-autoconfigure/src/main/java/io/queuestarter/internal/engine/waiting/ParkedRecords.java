@@ -9,6 +9,7 @@ import org.apache.kafka.common.TopicPartition;
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.Predecessors;
 import io.queuestarter.internal.engine.delivery.RecordHolder;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
@@ -109,6 +110,25 @@ public final class ParkedRecords {
 	 */
 	public void schedule(Delivery delivery, Duration delay) {
 		this.retryDelays.schedule(delivery, delay);
+	}
+
+	/**
+	 * Parks a queued record for the rest of the delay that a busy service has asked of a
+	 * record that it has superseded.
+	 * @return whether the record may start
+	 */
+	public boolean admitAfterPredecessors(Delivery delivery) {
+		Predecessors earlier = delivery.predecessors();
+		long until = (earlier != null) ? earlier.refusedUntilNanos() : Delivery.NOT_KNOWN;
+		long left = (until != Delivery.NOT_KNOWN) ? until - this.time.nanoTime() : 0;
+		// An operator may have ended that wait.
+		if (left <= 0 || delivery.waitedFor(WaitReason.RETRY) || delivery.isBegun()) {
+			return true;
+		}
+		if (delivery.park(DeliveryState.QUEUED, WaitReason.RETRY, until)) {
+			schedule(delivery, Duration.ofNanos(left));
+		}
+		return false;
 	}
 
 	/** The records that wait for the end of an outage pause. */

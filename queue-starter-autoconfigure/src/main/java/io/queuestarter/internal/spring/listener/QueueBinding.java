@@ -12,6 +12,7 @@ import org.springframework.kafka.listener.MessageListenerContainer;
 import org.springframework.kafka.listener.RecordInterceptor;
 import org.springframework.kafka.support.converter.RecordMessageConverter;
 
+import io.queuestarter.Ordering;
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueSchedule;
 import io.queuestarter.internal.base.cluster.Consumers;
@@ -92,11 +93,28 @@ public final class QueueBinding implements AutoCloseable {
 
 	private RecordFiltering filteringFor(LaneEngine engine, Handler handler) {
 		Interceptors ofConsumers = this.consumers.interceptors();
+		if (engine.settings().properties().ordering() == Ordering.LATEST) {
+			refuseWithLatest(this.ownHandler.filter() != null, "a filter",
+					"Remove it, and let the method return for records that it ignores");
+			refuseWithLatest(this.interceptor != null, "the RecordInterceptor of its containerFactory",
+					"Remove containerFactory, or name one without an interceptor");
+			refuseWithLatest(!ofConsumers.isEmpty(), "a ConsumerInterceptor for decoded records",
+					"Declare it as ConsumerInterceptor<byte[], byte[]>, or add \"interceptor.classes=\" to the listener's properties");
+		}
 		return new RecordFiltering(ofConsumers.isEmpty() ? null : ofConsumers,
 				new RecordInterception(
 						handler.callsInterceptors() ? null : TracingAgent.aroundRecords(this.interceptor)),
 				this.ownHandler.filter(), headersReadBeforeInterceptors(queue().settings().inbox()), engine.passes(),
 				!handler.callsInterceptors());
+	}
+
+	private void refuseWithLatest(boolean isPresent, String what, String cure) {
+		if (isPresent) {
+			throw new QueueConfigurationException(
+					"Queue '" + queue().id() + "' has the ordering latest and " + what
+							+ ", which may drop the newest record of a key after it has superseded the others.",
+					cure + ". Or set ordering to key.");
+		}
 	}
 
 	/**

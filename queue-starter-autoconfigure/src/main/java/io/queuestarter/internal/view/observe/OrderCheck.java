@@ -3,7 +3,6 @@ package io.queuestarter.internal.view.observe;
 import java.util.List;
 import java.util.Objects;
 
-import io.queuestarter.Ordering;
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.base.finding.Finding.Kind;
 import io.queuestarter.internal.engine.queue.Queue;
@@ -26,7 +25,7 @@ final class OrderCheck {
 						+ "If the handler is broken, fix it; the first success ends the pause. "
 						+ "If the records are bad, dead-letter them now on the page, or with endpoint queuedlq, action give-up"
 						+ (queue.settings().holdsKeys() ? "" : ". Otherwise that happens after retry.give-up-after")
-						+ ((queue.settings().properties().ordering() == Ordering.KEY)
+						+ (queue.settings().properties().isOrderedByKey()
 								? ". To end all records of these keys instead of the first, use endpoint queues, action dead-letter-failing-keys or skip-failing-keys"
 								: "")))
 			.toList();

@@ -51,7 +51,7 @@ public record OutcomeCounts(double processed, Map<String, Double> deadLettered, 
 	 * Classifies a block of records that have had the same event. A dead letter without
 	 * an exception was intended, and is no failure. A record whose header names no known
 	 * lane counts as failed if it was dead-lettered or skipped for that reason.
-	 * Intermediate events and those of jobs count for nothing.
+	 * Intermediate events and those of jobs count for nothing. Neither does a superseded record, because its successor is judged.
 	 */
 	static OutcomeCounts of(JournalBlock block) {
 		JournalBlock.Key key = block.key();
@@ -81,7 +81,7 @@ public record OutcomeCounts(double processed, Map<String, Double> deadLettered, 
 			case DUPLICATE -> passed("duplicates, according to the inbox", count);
 			case SKIPPED -> passed("skipped by an operator", count);
 			case LATE, MAY_HAVE_RUN, ATTEMPTED, BATCH_FAILED, PARTLY_COMMITTED, ACKNOWLEDGED, MERGE_BEGUN, MERGED,
-					REPLAYED, PURGED, UNKNOWN ->
+					REPLAYED, PURGED, SUPERSEDED, UNKNOWN ->
 				NONE;
 		};
 	}

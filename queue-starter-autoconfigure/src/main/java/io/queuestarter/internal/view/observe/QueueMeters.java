@@ -39,8 +39,8 @@ public final class QueueMeters implements MeterBinder {
 
 	/**
 	 * Settled records, without those that an operator skipped. {@code outcome} is
-	 * {@code acked}, {@code dlq}, {@code side_topic}, {@code forwarded} or
-	 * {@code skipped}. {@code reason} says why a record was dead-lettered, is
+	 * {@code acked}, {@code dlq}, {@code side_topic}, {@code forwarded},
+	 * {@code superseded} or {@code skipped}. {@code reason} says why a record was dead-lettered, is
 	 * {@code too_old} for one that {@code max-age} has skipped, and otherwise
 	 * {@code none}.
 	 */
@@ -208,6 +208,7 @@ public final class QueueMeters implements MeterBinder {
 		bind.accept(outcome("acked", "none"), (current) -> current.outcomes().acknowledgedCount());
 		bind.accept(outcome("side_topic", "none"), (current) -> current.copyWriter().counts().copied(Kind.SIDE));
 		bind.accept(outcome("forwarded", "none"), (current) -> current.copyWriter().counts().copied(Kind.FORWARD));
+		bind.accept(outcome("superseded", "none"), (current) -> current.outcomes().supersededCount());
 		bind.accept(outcome("skipped", "none"), (current) -> current.lanes().admission().skipped());
 		bind.accept(outcome("skipped", DeadLetterReason.TOO_OLD.tag()),
 				(current) -> current.figures().skippedAsTooOld());

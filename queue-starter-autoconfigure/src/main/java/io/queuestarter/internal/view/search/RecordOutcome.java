@@ -35,7 +35,7 @@ public record RecordOutcome(Kind kind, String text, List<RecordEvent> events, bo
 	 * twice and has several such events, the first in this list counts.
 	 */
 	private static final List<Kind> DECIDED = List.of(Kind.PROCESSED, Kind.DUPLICATE, Kind.SKIPPED, Kind.RECOVERED,
-			Kind.UNACKNOWLEDGED, Kind.TOO_OLD, Kind.FILTERED, Kind.OTHER_LANE);
+			Kind.UNACKNOWLEDGED, Kind.SUPERSEDED, Kind.TOO_OLD, Kind.FILTERED, Kind.OTHER_LANE);
 
 	/** Events after which the handler's work may be done. */
 	private static final Set<RecordEvent.Kind> POSSIBLE_EFFECTS = Set.of(RecordEvent.Kind.PROCESSED,
@@ -43,8 +43,7 @@ public record RecordOutcome(Kind kind, String text, List<RecordEvent> events, bo
 			RecordEvent.Kind.BATCH_FAILED, RecordEvent.Kind.PARTLY_COMMITTED, RecordEvent.Kind.MERGE_BEGUN);
 
 	/**
-	 * Events that prove an attempt. If a filtered record has one, the filter has only
-	 * dropped a later attempt.
+	 * Events that prove an attempt. If a filtered or superseded record has one, only a later attempt was left out.
 	 */
 	private static final Set<RecordEvent.Kind> ATTEMPTS = Set.of(RecordEvent.Kind.ATTEMPTED, RecordEvent.Kind.LATE,
 			RecordEvent.Kind.BATCH_FAILED, RecordEvent.Kind.DEAD_LETTERED);
@@ -62,12 +61,13 @@ public record RecordOutcome(Kind kind, String text, List<RecordEvent> events, bo
 			.toList();
 		Kind kind = (state != RecordStatus.State.DEAD_LETTERED) ? kindOf(results) : Kind.DEAD_LETTERED;
 		String text = (kind != Kind.UNKNOWN) ? kind.text : whyUnknown(state, results, problem);
-		boolean ranBeforeFilter = kind == Kind.FILTERED
+		boolean ranBefore = (kind == Kind.FILTERED || kind == Kind.SUPERSEDED)
 				&& found.stream().map(RecordEvent::kind).anyMatch(ATTEMPTS::contains);
-		if (ranBeforeFilter) {
-			text = "An earlier attempt ran, and may have had its effect. A filter or interceptor then dropped the record.";
+		if (ranBefore) {
+			text = "An earlier attempt ran, and may have had its effect. " + ((kind == Kind.FILTERED)
+					? "A filter or interceptor then dropped the record." : kind.text);
 		}
-		boolean isInDoubt = ranBeforeFilter || problem != null || kind == Kind.UNKNOWN
+		boolean isInDoubt = ranBefore || problem != null || kind == Kind.UNKNOWN
 				|| events.stream().map(RecordEvent::kind).anyMatch(POSSIBLE_EFFECTS::contains);
 		return new RecordOutcome(kind, text + warnings(kind, events, problem), events,
 				isInDoubt && kind != Kind.PROCESSED && kind != Kind.MERGED);
@@ -214,6 +214,9 @@ public record RecordOutcome(Kind kind, String text, List<RecordEvent> events, bo
 
 		/** Dropped because of {@code max-age}. */
 		TOO_OLD("It was skipped, because it was older than max-age. An attempt before that may have done a part of its work."),
+
+		/** Replaced by a newer record of its key, with {@code ordering = "latest"}. */
+		SUPERSEDED("A newer record of its key superseded it while it waited. That record has its own outcome."),
 
 		/** Stopped by the inbox. */
 		DUPLICATE("Its handler was not called, because the inbox already had its id."),

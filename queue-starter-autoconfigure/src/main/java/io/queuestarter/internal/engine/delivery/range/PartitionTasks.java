@@ -50,6 +50,15 @@ public record PartitionTasks(List<TaskQueue<Delivery>> own, List<TaskQueue<Deliv
 		return fewest(TaskQueue::buffered);
 	}
 
+	/** Number of records that wait for a slot, and that newer ones may supersede. */
+	int supersedable() {
+		int sum = 0;
+		for (TaskQueue<Delivery> queue : this.own) {
+			sum += queue.supersedable();
+		}
+		return sum;
+	}
+
 	private int fewest(ToIntFunction<TaskQueue<Delivery>> count) {
 		int fewest = Integer.MAX_VALUE;
 		for (TaskQueue<Delivery> queue : this.own) {

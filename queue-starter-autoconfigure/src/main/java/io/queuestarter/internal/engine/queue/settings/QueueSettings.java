@@ -8,7 +8,6 @@ import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.Ordering;
 import io.queuestarter.internal.base.clock.Backoff;
 import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.base.setting.Foreign;
@@ -73,7 +72,7 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 
 	/** What the queue does with deferred keys. */
 	public Deferring deferring() {
-		if (this.properties.ordering() != Ordering.KEY || this.adopted != null || !this.lanes.served().isEmpty()) {
+		if (!this.properties.isOrderedByKey() || this.adopted != null || !this.lanes.served().isEmpty()) {
 			return Deferring.UNSUPPORTED;
 		}
 		// A capacity promises that no record runs further ahead of an unfinished one.

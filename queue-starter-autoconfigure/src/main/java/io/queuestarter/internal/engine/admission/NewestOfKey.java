@@ -1,0 +1,84 @@
+package io.queuestarter.internal.engine.admission;
+
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryOrder;
+import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.Predecessors;
+import io.queuestarter.internal.engine.delivery.headers.Schedule;
+import io.queuestarter.internal.engine.dispatch.Superseding;
+import io.queuestarter.internal.engine.settle.Outcomes;
+import io.queuestarter.internal.engine.waiting.ParkedRecords;
+
+/**
+ * The rule of {@code ordering = "latest"} (ADR 22): a record supersedes the older records
+ * of its key and tenant that wait. Only a <em>plain</em> record does so: one that is read
+ * from its source topic, has a key, and is neither scheduled nor merged. Any other record
+ * is superseded only after it has failed. <em>Thread-safe.</em>
+ */
+/*
+ * An older record is settled before the newer one gets its key. So no commit calls the
+ * newer one finished and the older one not, and the older never runs after it.
+ */
+public record NewestOfKey(ParkedRecords parkedRecords, Outcomes outcomes) implements Superseding<Delivery> {
+
+	/**
+	 * A record waits for a slot behind all that were read before it. Then the processed
+	 * offsets stay near the watermark, where a commit can list them. But a key keeps its
+	 * place once it has lost it so often, or for {@link #MAX_LOSING_NANOS}.
+	 */
+	private static final int MAX_LOST_PLACES = 16;
+
+	private static final long MAX_LOSING_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+	/** Notes whether a record is plain. It is a rule of admission that never decides. */
+	static @Nullable AdmissionDecision mark(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
+		delivery.setPlain(delivery.history().merges() == 0 && !Schedule.hasHeader(record));
+		return null;
+	}
+
+	/** Some producers send an empty key for none. */
+	@Override
+	public @Nullable Object scopeOf(Delivery delivery) {
+		Object key = delivery.orderKey();
+		return (key != null && !DeliveryOrder.isBlank(key)) ? delivery.waitingTenant() : null;
+	}
+
+	@Override
+	public boolean maySupersede(Delivery delivery) {
+		return delivery.isPlain() && delivery.state() == DeliveryState.QUEUED;
+	}
+
+	@Override
+	public boolean claim(Delivery older, Delivery newer, boolean hasSlot) {
+		boolean isOutdated = older.sourceOffset() < newer.offset()
+				&& (older.isPlain() || (older.hasFailed() && !older.range().role().isMerge()));
+		if (isOutdated && (older.move(DeliveryState.WAITING, DeliveryState.DECIDING)
+				|| (!hasSlot && older.move(DeliveryState.QUEUED, DeliveryState.DECIDING)))) {
+			newer.succeed(Predecessors.of(older));
+			return true;
+		}
+		return false;
+	}
+
+	@Override
+	public boolean keepsPlace(Delivery newer) {
+		Predecessors earlier = Objects.requireNonNull(newer.predecessors());
+		return earlier.count() > MAX_LOST_PLACES || newer.admittedNanos() - earlier.sinceNanos() > MAX_LOSING_NANOS;
+	}
+
+	@Override
+	public void end(Delivery older) {
+		older.runReleaseAction();
+		this.parkedRecords.inOutage().replaceTrial(older);
+		// Whoever sees the next record of the key run must find this one counted.
+		this.outcomes.superseded(older);
+		older.settle(DeliveryState.DECIDING);
+	}
+
+}
