@@ -231,9 +231,9 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * one poll.
 	 *
 	 * @param maxRecords Maximum number of records waiting for a thread, over all
-	 * partitions.
+	 * partitions. With the ordering 'latest', or tenants in an ordered queue, it defaults to 100000, or what fits into the heap.
 	 * @param maxSize Maximum size of the records polled but not settled, over all
-	 * partitions.
+	 * partitions. With the ordering 'latest', it defaults to 100MB.
 	 * @param partition Limits of a single partition.
 	 */
 	public record Buffer(@Setting(builtIn = "1000", min = "1", max = "1000000") Integer maxRecords,

@@ -46,12 +46,12 @@ class LatestTests {
 			trip.key = "k" + order.get(number);
 			trip.partition = order.get(number) % partitions;
 			trip.millis = 10;
+			trip.bytes = 1_000;
 		});
 
 		finish();
 
-		System.out.println("## " + this.world.started.size() + " in " + this.world.millis());
-		assertThat(this.world.started).hasSizeLessThan(2 * keys);
+		assertThat(this.world.started.size()).isLessThan(2 * keys);
 		assertThat(this.world.instances.getFirst().queue.outcomes().supersededCount())
 			.isEqualTo(10L * keys - this.world.started.size());
 	}

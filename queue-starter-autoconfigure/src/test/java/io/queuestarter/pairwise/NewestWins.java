@@ -81,12 +81,13 @@ final class NewestWins {
 	}
 
 	/** The queue has read the record again, and decided about it without a call. */
-	void endedWithoutCall(Trip trip) {
+	void deadLettered(Trip trip) {
 		this.overwritten.remove(trip);
 	}
 
+	/** The debt of a superseded record has passed to a later one. */
 	private boolean isOwed(Trip trip) {
-		return this.overwritten.containsKey(trip) && trip.command == null && !trip.hadOtherOrder
+		return this.overwritten.containsKey(trip) && !trip.isSuperseded && trip.command == null && !trip.hadOtherOrder
 				&& !this.rules.isTooOld(trip, this.world.faults.clockErrorMillis());
 	}
 

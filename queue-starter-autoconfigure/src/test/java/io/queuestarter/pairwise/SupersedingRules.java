@@ -46,7 +46,6 @@ final class SupersedingRules {
 		trip.isSuperseded = true;
 		this.count++;
 		this.rules.accounts.settled(trip, instance);
-		this.rules.newestWins.endedWithoutCall(trip);
 	}
 
 	private boolean maySupersede(Trip newer, Trip older) {

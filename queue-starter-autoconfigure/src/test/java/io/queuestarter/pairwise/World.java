@@ -526,7 +526,7 @@ final class World implements TimeSource {
 		trip.letter = letter;
 		trip.deadLettered = millis();
 		this.rules.accounts.deadLettered(trip);
-		this.rules.newestWins.endedWithoutCall(trip);
+		this.rules.newestWins.deadLettered(trip);
 	}
 
 }

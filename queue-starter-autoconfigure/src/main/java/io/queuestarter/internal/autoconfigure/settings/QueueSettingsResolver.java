@@ -71,6 +71,8 @@ public record QueueSettingsResolver(KafkaQueueProperties properties, Environment
 
 	private static final int RECORDS_READ_FAR_AHEAD = 100_000;
 
+	private static final DataSize BYTES_WITH_LATEST = DataSize.ofMegabytes(100);
+
 	private static final String TOPIC = "[a-zA-Z0-9._-]+";
 
 	private static final Pattern INBOX_HEADER = Pattern.compile("(?i)header\\s*[:=](.*)");
@@ -344,7 +346,8 @@ public record QueueSettingsResolver(KafkaQueueProperties properties, Environment
 		String key = "buffer.partition.max-records";
 		int partitionRecords = lookup.derive(key, Math.max(1, records / 2));
 		lookup.require(partitionRecords >= 1 && partitionRecords <= records, key, "between 1 and " + records);
-		DataSize size = lookup.get("buffer.max-size", DataSize.class);
+		DataSize size = (ordering == Ordering.LATEST) ? lookup.derive("buffer.max-size", BYTES_WITH_LATEST)
+				: lookup.get("buffer.max-size", DataSize.class);
 		key = "buffer.partition.max-size";
 		DataSize partitionSize = lookup.derive(key, DataSize.ofBytes(Math.max(1, size.toBytes() / 2)));
 		lookup.require(partitionSize.compareTo(size) <= 0, key, "at most buffer.max-size, " + size);

@@ -14,6 +14,11 @@ package io.queuestarter.internal.engine.consumer.intake;
 public record IntakeLimits(int capacity, int records, long bytes, int partitionRecords, long partitionBytes,
 		HeapShare share) {
 
+	/** The part of a heap share that a small record takes besides its content. */
+	private static final int RECORD_BYTES = 300;
+
+	private static final int FEW_RECORDS = 1_000;
+
 	public IntakeLimits(int capacity, int records, long bytes, int partitionRecords, long partitionBytes) {
 		this(capacity, records, bytes, partitionRecords, partitionBytes, HeapShare.unlimited());
 	}
@@ -21,6 +26,13 @@ public record IntakeLimits(int capacity, int records, long bytes, int partitionR
 	public IntakeLimits within(HeapShare other) {
 		return new IntakeLimits(this.capacity, this.records, this.bytes, this.partitionRecords, this.partitionBytes,
 				other);
+	}
+
+	/** Lowers a high limit of records to what fits into the share of the heap. */
+	public IntakeLimits withRecordsThatFit() {
+		int fitting = Math.clamp(this.share.buffer() / RECORD_BYTES, Math.min(FEW_RECORDS, this.records), this.records);
+		return (fitting == this.records) ? this : new IntakeLimits(this.capacity, fitting, this.bytes,
+				Math.min(this.partitionRecords, fitting / 2), this.partitionBytes, this.share);
 	}
 
 	/**
