@@ -231,7 +231,8 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * one poll.
 	 *
 	 * @param maxRecords Maximum number of records waiting for a thread, over all
-	 * partitions. With the ordering 'latest', or tenants in an ordered queue, it defaults to 100000, or what fits into the heap.
+	 * partitions. With the ordering 'latest', or tenants in an ordered queue, it defaults
+	 * to 100000, or what fits into the heap.
 	 * @param maxSize Maximum size of the records polled but not settled, over all
 	 * partitions. With the ordering 'latest', it defaults to 100MB.
 	 * @param partition Limits of a single partition.

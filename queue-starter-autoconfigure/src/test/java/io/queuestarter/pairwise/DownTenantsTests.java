@@ -202,7 +202,8 @@ class DownTenantsTests {
 	}
 
 	@ParameterizedTest
-	@Cases(value = { "paused, 1, 200000", "limited, 12, 10000" }, variants = { "down, 1, 200000", "limited, 1, 400000" })
+	@Cases(value = { "paused, 1, 200000", "limited, 12, 10000" },
+			variants = { "down, 1, 200000", "limited, 1, 400000" })
 	void largeRecordsOfStuckTenantsLeaveMemoryToASlowOne(String trouble, int partitions, int bytes) {
 		Setup setup = new Setup().with("dispatch.tenant-header", "tenant").on(1, partitions);
 		setup.tenantRate = (queue, tenant) -> (tenant.equals("slow") || trouble.equals("down")) ? null

@@ -26,7 +26,9 @@ enum Feature {
 	/** Whether startup refuses the combination. */
 	boolean excludes(Feature other) {
 		Set<Feature> pair = EnumSet.of(this, other);
-		return List.of(EnumSet.of(ORDERING, ZONES), EnumSet.of(ORDERING, FRESH_FIRST), EnumSet.of(DELAY, FRESH_FIRST), EnumSet.of(LATEST, ZONES), EnumSet.of(LATEST, FRESH_FIRST), EnumSet.of(LATEST, MAX_AGE))
+		return List
+			.of(EnumSet.of(ORDERING, ZONES), EnumSet.of(ORDERING, FRESH_FIRST), EnumSet.of(DELAY, FRESH_FIRST),
+					EnumSet.of(LATEST, ZONES), EnumSet.of(LATEST, FRESH_FIRST), EnumSet.of(LATEST, MAX_AGE))
 			.contains(pair);
 	}
 

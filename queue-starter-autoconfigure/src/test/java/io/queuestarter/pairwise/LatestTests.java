@@ -31,8 +31,8 @@ class LatestTests {
 
 	@ParameterizedTest
 	@Tag("slow")
-	@Cases(value = { "10000, 1, shuffled" }, variants = { "10000, 4, rounds", "10000, 1, blocks", "40000, 1, rounds",
-			"40000, 2, shuffled" })
+	@Cases(value = { "10000, 1, shuffled" },
+			variants = { "10000, 4, rounds", "10000, 1, blocks", "40000, 1, rounds", "40000, 2, shuffled" })
 	void backlogTakesAboutOneWriteForEachKey(int keys, int partitions, String layout) {
 		this.world = this.setup.on(1, partitions).start();
 		this.world.isWatched = false;

@@ -35,8 +35,8 @@ final class SupersedingRules {
 		if (instance.isGone) {
 			return;
 		}
-		Trip trip = this.world.tripOf(
-				this.world.kafka.log(delivery.source()).get((int) delivery.sourceOffset()).value());
+		Trip trip = this.world
+			.tripOf(this.world.kafka.log(delivery.source()).get((int) delivery.sourceOffset()).value());
 		this.world.history.add(trip, "is superseded");
 		if (this.world.isWatched) {
 			this.rules.require(this.world.trips.stream().anyMatch((newer) -> maySupersede(newer, trip)),
@@ -50,8 +50,7 @@ final class SupersedingRules {
 
 	private boolean maySupersede(Trip newer, Trip older) {
 		return applies() && older.key != null && newer.offset > older.offset && newer.due == 0
-				&& this.rules.orderKey(newer).equals(this.rules.orderKey(older))
-				&& (newer.tenant.equals(older.tenant)
+				&& this.rules.orderKey(newer).equals(this.rules.orderKey(older)) && (newer.tenant.equals(older.tenant)
 						|| this.rules.lane(older).properties().dispatch().tenantHeader() == null);
 	}
 

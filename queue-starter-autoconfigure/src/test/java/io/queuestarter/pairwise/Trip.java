@@ -178,7 +178,8 @@ final class Trip {
 
 	/** After a crash, both a record and its copy may be unsettled. */
 	int mostOpenCopies() {
-		return Math.max(0, 1 + this.causesToRepeat - this.successes - ((this.letter != null || this.isSuperseded) ? 1 : 0));
+		return Math.max(0,
+				1 + this.causesToRepeat - this.successes - ((this.letter != null || this.isSuperseded) ? 1 : 0));
 	}
 
 	boolean isFinished() {

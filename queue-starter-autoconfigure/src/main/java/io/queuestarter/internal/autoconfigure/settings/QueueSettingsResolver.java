@@ -341,7 +341,8 @@ public record QueueSettingsResolver(KafkaQueueProperties properties, Environment
 		boolean hasOrderedTenants = ordering != Ordering.UNORDERED && !lookup.isOfLane()
 				&& lookup.queueHas(TENANT_HEADER);
 		// Only a record that has been read can supersede another.
-		int records = (hasOrderedTenants || ordering == Ordering.LATEST) ? lookup.derive("buffer.max-records", RECORDS_READ_FAR_AHEAD)
+		int records = (hasOrderedTenants || ordering == Ordering.LATEST)
+				? lookup.derive("buffer.max-records", RECORDS_READ_FAR_AHEAD)
 				: lookup.get("buffer.max-records", Integer.class);
 		String key = "buffer.partition.max-records";
 		int partitionRecords = lookup.derive(key, Math.max(1, records / 2));

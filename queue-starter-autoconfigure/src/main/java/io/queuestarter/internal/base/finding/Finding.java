@@ -366,7 +366,8 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		 * Failing or busy keys have stopped their partition, because they cannot be
 		 * <a href="concepts/order.md#a-failing-or-busy-key">deferred</a>. Usually there
 		 * are more than 64. In a side partition, it means
-		 * <a href="maintainers/tenants.md#in-the-side-topic">too many slow or held tenants</a>.
+		 * <a href="maintainers/tenants.md#in-the-side-topic">too many slow or held
+		 * tenants</a>.
 		 * <p>
 		 * The finding names the reason and the cure.
 		 */

@@ -64,8 +64,8 @@ public abstract class BacklogTable<B extends BacklogInLog> implements BacklogStr
 	public abstract void readAgain(B backlog, ConsumerRecord<byte[], byte[]> record, Dispatch dispatch, long nowNanos);
 
 	/**
-	 * The backlog whose turn it is to be read, or null. Those that run get at least
-	 * every second turn, however many others wait.
+	 * The backlog whose turn it is to be read, or null. Those that run get at least every
+	 * second turn, however many others wait.
 	 */
 	public @Nullable B nextToRead() {
 		boolean prefersRunning = this.turns % 2 == 0;

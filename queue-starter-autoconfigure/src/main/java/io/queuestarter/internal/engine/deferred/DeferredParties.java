@@ -239,9 +239,10 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 	}
 
 	/**
-	 * Whether the table cannot take all of these parties whose first attempts wait. If their
-	 * records alternate, deferring some would scatter those of the others. These could then
-	 * share no entry of the commit when they are dropped, and the window would end sooner.
+	 * Whether the table cannot take all of these parties whose first attempts wait. If
+	 * their records alternate, deferring some would scatter those of the others. These
+	 * could then share no entry of the commit when they are dropped, and the window would
+	 * end sooner.
 	 */
 	private boolean areTooMany(Set<Long> parties) {
 		return size() + parties.stream()
@@ -343,7 +344,8 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 	/**
 	 * Divides the space in the commit equally. What a party does not need goes to the
 	 * others. The few records of a party that is held hardly finish out of order, so they
-	 * take none. The parties that run keep a quarter, however many others wait for retries.
+	 * take none. The parties that run keep a quarter, however many others wait for
+	 * retries.
 	 */
 	private void share(long nowNanos) {
 		double decay = Math.exp(-Math.max(0, nowNanos - this.sharedNanos) / NANOS_PER_SECOND);
@@ -379,8 +381,8 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 	}
 
 	/**
-	 * Each party keeps a few records dispatched, even if it is held for days. Those of many
-	 * parties would spend the memory, and stop all others of the partition.
+	 * Each party keeps a few records dispatched, even if it is held for days. Those of
+	 * many parties would spend the memory, and stop all others of the partition.
 	 */
 	private void countReserve() {
 		setReserve(all().stream().mapToLong(PartyBacklog::waitingBytes).sum());

@@ -135,8 +135,8 @@ public final class Dispatcher<T> {
 	}
 
 	/**
-	 * Ends a task that has begun to wait outside the dispatcher, if a later one of its key
-	 * supersedes it.
+	 * Ends a task that has begun to wait outside the dispatcher, if a later one of its
+	 * key supersedes it.
 	 */
 	public void supersedeIfOutdated(T task) {
 		if (this.superseding != null) {

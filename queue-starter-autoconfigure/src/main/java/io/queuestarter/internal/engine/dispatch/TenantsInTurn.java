@@ -123,9 +123,8 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 	}
 
 	/**
-	 * The slots that a tenant occupies. If it must wait, the
-	 * result is the highest integer, so that the tenant sorts last and fails every
-	 * comparison with a bound.
+	 * The slots that a tenant occupies. If it must wait, the result is the highest
+	 * integer, so that the tenant sorts last and fails every comparison with a bound.
 	 */
 	private int slotsOf(String tenant) {
 		return mustWait(tenant) ? Integer.MAX_VALUE : this.tenantSlots.inFlight(tenant);

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
  * @param isFirst whether it is the first failure of its record. A retry is not counted,
  * but can start a pause that has waited for running calls.
  * @param isFirstHere whether it is the first failure since the partition was assigned,
- * which counts for the tenant. After a deployment, all its records may have failed before.
+ * which counts for the tenant. After a deployment, all its records may have failed
+ * before.
  * @param tenant tenant of its record, or {@code null} without tenants
  */
 public record FailedCall(long startedNanos, long endedNanos, Throwable error, boolean isOutage, boolean isFirst,
@@ -21,6 +22,5 @@ public record FailedCall(long startedNanos, long endedNanos, Throwable error, bo
 		return new FailedCall(this.startedNanos, this.endedNanos, this.error, this.isOutage, this.isFirstHere,
 				this.isFirstHere, this.tenant);
 	}
-
 
 }

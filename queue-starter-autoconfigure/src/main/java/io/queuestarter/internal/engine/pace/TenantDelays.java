@@ -16,8 +16,8 @@ import io.queuestarter.internal.engine.delivery.Digests;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 
 /**
- * The delays that the busy services of one lane's tenants have asked for, on this instance
- * or on another. <em>Thread-safe.</em>
+ * The delays that the busy services of one lane's tenants have asked for, on this
+ * instance or on another. <em>Thread-safe.</em>
  */
 public final class TenantDelays {
 

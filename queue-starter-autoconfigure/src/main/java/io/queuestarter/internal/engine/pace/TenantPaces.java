@@ -16,8 +16,8 @@ import io.queuestarter.internal.engine.dispatch.TenantGate;
 
 /**
  * Holds the tenants of one lane in its dispatcher: for the {@link TenantRates} of the
- * queue, and for their {@link TenantDelays}. Held records stay
- * queued, so they take neither a slot nor an attempt. <em>Thread-safe.</em>
+ * queue, and for their {@link TenantDelays}. Held records stay queued, so they take
+ * neither a slot nor an attempt. <em>Thread-safe.</em>
  */
 public final class TenantPaces implements TenantGate<Delivery> {
 

@@ -197,7 +197,8 @@ public final class Consumers implements ConsumerHost {
 	public QueueConsumer add(Consumer<byte[], byte[]> consumer, Readers readers, ConsumerSignal signal,
 			OffsetReset reset) {
 		IntakeLimits configured = this.settings.limits().within(this.lanes.heapShare());
-		IntakeLimits limits = this.settings.isDefault("buffer.max-records") ? configured.withRecordsThatFit() : configured;
+		IntakeLimits limits = this.settings.isDefault("buffer.max-records") ? configured.withRecordsThatFit()
+				: configured;
 		Refetcher refetcher = new Refetcher(readers, limits.bytes(), limits.partitionBytes(), limits.share().dropped(),
 				this.lanes.intakeCounts().lost(), this.time);
 		PartitionUnblocker unblocker = this.lanes.newUnblocker(refetcher, () -> !this.hasByteInterceptors,

@@ -282,7 +282,9 @@ final class ServiceHealth {
 				&& (failure.kind() == Kind.SERVICE_BUSY || this.refusals.runsAlone(attempt, scope));
 		if (mayPause) {
 			attempt.circuit()
-				.failed(callOf(attempt, failure, !attempt.delivery().hasFailed() && !attempt.delivery().followsFailure(), nowNanos), trafficOf(attempt));
+				.failed(callOf(attempt, failure,
+						!attempt.delivery().hasFailed() && !attempt.delivery().followsFailure(), nowNanos),
+						trafficOf(attempt));
 		}
 		return scope;
 	}
@@ -322,7 +324,8 @@ final class ServiceHealth {
 	 * attempt counts, and only if no later call has succeeded in clearly less time.
 	 */
 	private void noteUnanswered(Attempt attempt, long nowNanos) {
-		boolean isNew = attempt.attempt() == 1 && !attempt.delivery().followsFailure() && !this.concurrencyLimit.isOvertaken(attempt.startedNanos(), nowNanos);
+		boolean isNew = attempt.attempt() == 1 && !attempt.delivery().followsFailure()
+				&& !this.concurrencyLimit.isOvertaken(attempt.startedNanos(), nowNanos);
 		attempt.circuit().pauseOfAll().withoutSuccess().addUnanswered(isNew ? 1 : 0);
 	}
 
@@ -340,7 +343,8 @@ final class ServiceHealth {
 		// Only the first timeout of a record raises the share. A copy that failed before
 		// its move counts again only if it failed in an outage, because bad records are
 		// moved together and would look like an outage.
-		if (failures.isEmpty() ? (failures.isCounted() && !failures.hasOutage()) || delivery.followsFailure() : failures.hasTimedOut()) {
+		if (failures.isEmpty() ? (failures.isCounted() && !failures.hasOutage()) || delivery.followsFailure()
+				: failures.hasTimedOut()) {
 			boolean blocks = this.dispatcher.waitingForKey() > 0;
 			outage.ofAll().timedOutAgain(blocks, took, working);
 			if (tenant != null) {

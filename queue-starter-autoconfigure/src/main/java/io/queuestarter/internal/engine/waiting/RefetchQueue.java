@@ -159,8 +159,8 @@ final class RefetchQueue {
 	}
 
 	/**
-	 * Whether a record would only wait for its tenant's rate, and meanwhile take scarce commit
-	 * metadata from those that could run.
+	 * Whether a record would only wait for its tenant's rate, and meanwhile take scarce
+	 * commit metadata from those that could run.
 	 */
 	private boolean wouldWaitWithAnEntry(Delivery delivery) {
 		TaskQueue<Delivery> queue = delivery.queue();

@@ -396,8 +396,8 @@ public final class Refetcher implements RereadClient {
 		}
 
 		/**
-		 * Gives the other queues of the range the next record that each wants, or thousands
-		 * of tenants would each need a fetch of their own.
+		 * Gives the other queues of the range the next record that each wants, or
+		 * thousands of tenants would each need a fetch of their own.
 		 */
 		private void serveOthers(Deque<ConsumerRecord<byte[], byte[]>> records) {
 			Map<Long, RefetchQueue> byOffset = new HashMap<>();

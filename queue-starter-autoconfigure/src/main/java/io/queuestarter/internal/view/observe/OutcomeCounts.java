@@ -51,7 +51,8 @@ public record OutcomeCounts(double processed, Map<String, Double> deadLettered, 
 	 * Classifies a block of records that have had the same event. A dead letter without
 	 * an exception was intended, and is no failure. A record whose header names no known
 	 * lane counts as failed if it was dead-lettered or skipped for that reason.
-	 * Intermediate events and those of jobs count for nothing. Neither does a superseded record, because its successor is judged.
+	 * Intermediate events and those of jobs count for nothing. Neither does a superseded
+	 * record, because its successor is judged.
 	 */
 	static OutcomeCounts of(JournalBlock block) {
 		JournalBlock.Key key = block.key();

@@ -113,8 +113,8 @@ final class PartitionCheck {
 		boolean isOfParties = refusal == DeferralObstacle.TOO_MANY_PARTIES;
 		if (refusal != null && view.paused() && (!isOfParties || view.end() > view.next())) {
 			findings.add(finding(Kind.KEYS_BLOCKING, view, view.watermark(), view.unmovedSince(),
-					(isOfParties ? "slow or held tenants stop the backlogs behind them" : "failing or busy keys stop the others")
-							+ ", because " + reasonOf(refusal)));
+					(isOfParties ? "slow or held tenants stop the backlogs behind them"
+							: "failing or busy keys stop the others") + ", because " + reasonOf(refusal)));
 		}
 	}
 

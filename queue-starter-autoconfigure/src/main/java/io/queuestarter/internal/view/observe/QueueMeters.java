@@ -40,9 +40,9 @@ public final class QueueMeters implements MeterBinder {
 	/**
 	 * Settled records, without those that an operator skipped. {@code outcome} is
 	 * {@code acked}, {@code dlq}, {@code side_topic}, {@code forwarded},
-	 * {@code superseded} or {@code skipped}. {@code reason} says why a record was dead-lettered, is
-	 * {@code too_old} for one that {@code max-age} has skipped, and otherwise
-	 * {@code none}.
+	 * {@code superseded} or {@code skipped}. {@code reason} says why a record was
+	 * dead-lettered, is {@code too_old} for one that {@code max-age} has skipped, and
+	 * otherwise {@code none}.
 	 */
 	public static final String RECORDS = "kafka.queue.records";
 

@@ -43,7 +43,8 @@ public record RecordOutcome(Kind kind, String text, List<RecordEvent> events, bo
 			RecordEvent.Kind.BATCH_FAILED, RecordEvent.Kind.PARTLY_COMMITTED, RecordEvent.Kind.MERGE_BEGUN);
 
 	/**
-	 * Events that prove an attempt. If a filtered or superseded record has one, only a later attempt was left out.
+	 * Events that prove an attempt. If a filtered or superseded record has one, only a
+	 * later attempt was left out.
 	 */
 	private static final Set<RecordEvent.Kind> ATTEMPTS = Set.of(RecordEvent.Kind.ATTEMPTED, RecordEvent.Kind.LATE,
 			RecordEvent.Kind.BATCH_FAILED, RecordEvent.Kind.DEAD_LETTERED);
@@ -64,8 +65,8 @@ public record RecordOutcome(Kind kind, String text, List<RecordEvent> events, bo
 		boolean ranBefore = (kind == Kind.FILTERED || kind == Kind.SUPERSEDED)
 				&& found.stream().map(RecordEvent::kind).anyMatch(ATTEMPTS::contains);
 		if (ranBefore) {
-			text = "An earlier attempt ran, and may have had its effect. " + ((kind == Kind.FILTERED)
-					? "A filter or interceptor then dropped the record." : kind.text);
+			text = "An earlier attempt ran, and may have had its effect. "
+					+ ((kind == Kind.FILTERED) ? "A filter or interceptor then dropped the record." : kind.text);
 		}
 		boolean isInDoubt = ranBefore || problem != null || kind == Kind.UNKNOWN
 				|| events.stream().map(RecordEvent::kind).anyMatch(POSSIBLE_EFFECTS::contains);

@@ -103,7 +103,8 @@ class SuccessFilterTests {
 
 	private void fail(Circuit circuit) {
 		long now = this.clock.nanoTime();
-		circuit.failed(new FailedCall(now, now, new IllegalStateException("down"), true, true, true, null), this.traffic);
+		circuit.failed(new FailedCall(now, now, new IllegalStateException("down"), true, true, true, null),
+				this.traffic);
 	}
 
 }

@@ -111,7 +111,8 @@ class TenantRatesTests {
 		create(2.0, (queue, tenant) -> {
 			if (paces.isEmpty()) {
 				pass(100);
-				// Further calls begin within this one, and the last outlasts the patience.
+				// Further calls begin within this one, and the last outlasts the
+				// patience.
 				if (!this.threads.isEmpty()) {
 					this.threads.remove().run();
 					return 7;

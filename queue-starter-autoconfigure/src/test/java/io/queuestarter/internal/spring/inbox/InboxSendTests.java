@@ -98,7 +98,8 @@ class InboxSendTests {
 			.untilAsserted(() -> assertThat(http.get("queuesearch/payments?key=large").body())
 				.contains("PARTLY_COMMITTED", "\"mayHaveRun\":true"));
 
-		// A merge that overtakes the dead-letter listener writes a note among the letters.
+		// A merge that overtakes the dead-letter listener writes a note among the
+		// letters.
 		awaitListener(1);
 		http.runJob("payments", Map.of("action", "merge", "target", "source", "offsets", "0@0"));
 		awaitListener(2);

@@ -202,8 +202,9 @@ public final class PartitionRange {
 	}
 
 	/**
-	 * Whether one of its records was written well before this assignment had read any. The
-	 * first copies of this instance are a little older, because they start the reading.
+	 * Whether one of its records was written well before this assignment had read any.
+	 * The first copies of this instance are a little older, because they start the
+	 * reading.
 	 */
 	public boolean isFromEarlierAssignment(Delivery delivery, TimeSource time) {
 		long ageMillis = time.brokerNow().toEpochMilli() - delivery.timestamp();

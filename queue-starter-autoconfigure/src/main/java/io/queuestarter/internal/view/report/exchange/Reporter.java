@@ -248,8 +248,8 @@ public final class Reporter {
 	 */
 	void exchangeRates() {
 		List<Report> others = this.receivedReports.reports().stream().filter(Report::isFresh).toList();
-		forEachDelays((lane, delays) -> others
-			.forEach((report) -> delays.follow(report.status().tenantDelays().getOrDefault(lane, Map.of()), report.age())));
+		forEachDelays((lane, delays) -> others.forEach(
+				(report) -> delays.follow(report.status().tenantDelays().getOrDefault(lane, Map.of()), report.age())));
 		this.tenantLoans = this.queue.lanes()
 			.tenantRates()
 			.exchange(this.instance.run(), others.stream()
@@ -343,9 +343,9 @@ public final class Reporter {
 					.toList(),
 				new Status.Followed(QueueControl.of(own).commands().followed().stream().map(Command::id).toList(),
 						QueueControl.of(own).commands().results(), own.deadLetterPaused(true)),
-				this.rates, this.tenantLoans, tenantDelays(), this.instance.deadLetters().depth(own), this.instance.deadLetters().age(),
-				tenants, this.outcomes.recent(), true, StuckCalls.of(own), this.instance.application(), Keys.of(keys),
-				messages.byPosition());
+				this.rates, this.tenantLoans, tenantDelays(), this.instance.deadLetters().depth(own),
+				this.instance.deadLetters().age(), tenants, this.outcomes.recent(), true, StuckCalls.of(own),
+				this.instance.application(), Keys.of(keys), messages.byPosition());
 	}
 
 	private Map<String, Map<String, Long>> tenantDelays() {

@@ -51,10 +51,10 @@ import io.queuestarter.internal.view.observe.RecentOutcomes;
 public record Status(String instance, QueueState state, Load load, LimitReason limitReason,
 		Map<WaitReason, Integer> waiting, List<Finding> findings, List<String> errors, List<String> outages,
 		Map<String, Integer> sources, List<PartitionStatus> partitions, List<Lane> lanes, Followed commands,
-		Map<String, RateShare.Use> rates, TenantLoans tenantLoans,
-		Map<String, Map<String, Long>> tenantDelays, @Nullable Long deadLetters, Duration deadLettersAge,
-		Tenants tenants, RecentOutcomes recent, boolean awaitsCalls, StuckCalls stuckCalls, Application application,
-		Keys keys, Map<String, ErrorMessage> messages) {
+		Map<String, RateShare.Use> rates, TenantLoans tenantLoans, Map<String, Map<String, Long>> tenantDelays,
+		@Nullable Long deadLetters, Duration deadLettersAge, Tenants tenants, RecentOutcomes recent,
+		boolean awaitsCalls, StuckCalls stuckCalls, Application application, Keys keys,
+		Map<String, ErrorMessage> messages) {
 
 	/** The start of the error that says that commits fail. */
 	public static final String COMMITS_FAIL = "The last commit has failed";
