@@ -9,6 +9,7 @@ import java.util.SplittableRandom;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.acl.AclOperation;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -248,6 +249,74 @@ class DeferredTenantsTests {
 		assertThat(Ledgers.findings(this.world, Finding.Kind.SOURCE_REMOVED)).singleElement()
 			.asString()
 			.contains(" " + copies + " records wait");
+	}
+
+	/** The reset skips the merged copy, and so writes a new commit for the side topic. */
+	@Test
+	void resetThatSkipsAMergedLetterKeepsTheDeferredRecords() {
+		start(setup());
+		List<Trip> held = deferPausedTenant();
+		Trip letter = sendLetter();
+		this.world.deploy(setup().with("ordering", "key"));
+		this.world.operator.pause("");
+		this.world.run(5_000);
+		this.world.merge(this.world.instances.getFirst());
+		this.world.run(2_000);
+		assertThat(letter.lastCopy).isNotNull();
+
+		this.world.faults.restart(OffsetReset.BY_CLIENT,
+				() -> this.world.kafka.commits.put(letter.source(), new OffsetAndMetadata(letter.offset)));
+		this.world.run(5_000);
+		this.world.operator.resume("");
+		this.world.operator.resumeTenant("held");
+
+		Ledgers.await(this.world, held, Shop.MINUTE);
+		assertThat(letter.successes).as("the original, but not its merged copy").isOne();
+	}
+
+	@Test
+	void deferredRecordDoesNotSupersedeALetterOfItsKey() {
+		start(setup());
+		Trip letter = sendLetter();
+		deferPausedTenant();
+		Trip later = this.world.send(1, (trip, number) -> {
+			trip.tenant = "held";
+			trip.key = letter.key;
+		}).getFirst();
+		this.world.run(2_000);
+		assertThat(later.lastCopy).isNotNull();
+		this.world.deploy(setup().with("ordering", "key"));
+		this.world.run(5_000);
+
+		this.world.merge(this.world.instances.getFirst());
+		this.world.run(5_000);
+
+		assertThat(letter.letter).as("left out as superseded").isNull();
+		this.world.operator.resumeTenant("held");
+		Ledgers.await(this.world, List.of(letter, later), Shop.MINUTE);
+		assertThat(letter.successes).isOne();
+	}
+
+	private List<Trip> deferPausedTenant() {
+		this.world.operator.pauseTenant("held");
+		this.world.run(2_000);
+		List<Trip> held = this.world.send(BACKLOG / 2, (trip, number) -> {
+			trip.tenant = "held";
+			trip.key = "key" + number;
+		});
+		this.world.run(3_000 + BACKLOG / 5);
+		assertThat(deferred()).isNotEmpty();
+		return held;
+	}
+
+	private Trip sendLetter() {
+		Trip letter = this.world.send(1, (trip, number) -> {
+			trip.key = "row";
+			trip.isUnreadable = true;
+		}).getFirst();
+		this.world.run(3_000);
+		assertThat(letter.letter).isNotNull();
+		return letter;
 	}
 
 	private List<Trip> startSlowTenants(int tenants, int metadataLimit) {
