@@ -10,6 +10,7 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -21,6 +22,7 @@ import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.engine.consumer.host.OffsetReset;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.copies.DeadLetterHeaders;
+import io.queuestarter.internal.engine.delivery.range.ByteBudget;
 import io.queuestarter.internal.engine.ledger.DeferredKey;
 import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Effort;
@@ -295,6 +297,28 @@ class DeferredTenantsTests {
 		this.world.operator.resumeTenant("held");
 		Ledgers.await(this.world, List.of(letter, later), Shop.MINUTE);
 		assertThat(letter.successes).isOne();
+	}
+
+	/** The calls of "slow" end while its partition is given up, and so does its backlog. */
+	@Test
+	void partitionThatIsGivenUpLeavesNothingInTheReserve() {
+		start(setup());
+		deferPausedTenant();
+		this.world.operator.pauseTenant("slow");
+		this.world.run(2_000);
+		List<Trip> slow = send(2_500, 2_000, (number) -> "slow");
+		this.world.run(3_000);
+		assertThat(deferred()).hasSize(2);
+		this.world.operator.resumeTenant("slow");
+		this.world.runUntil(Shop.MINUTE, () -> slow.stream().noneMatch((trip) -> trip.starts.isEmpty()));
+		Instance owner = this.world.instances.getFirst();
+		List<ByteBudget> budgets = new ArrayList<>();
+		owner.queue.recordsOf(new TopicPartition(World.SIDE, 0))
+			.forEach((record) -> budgets.add(record.range().memory().queueBytes()));
+
+		this.world.leave(owner);
+
+		assertThat(budgets.getFirst()).extracting("inReserve").hasToString("0");
 	}
 
 	private List<Trip> deferPausedTenant() {

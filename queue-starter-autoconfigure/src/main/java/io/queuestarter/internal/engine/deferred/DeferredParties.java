@@ -99,6 +99,8 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 
 	private long sharedNanos;
 
+	private boolean isClosed;
+
 	private boolean hasRefused;
 
 	/**
@@ -385,10 +387,8 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 	 * many parties would spend the memory, and stop all others of the partition.
 	 */
 	private void countReserve() {
-		setReserve(all().stream().mapToLong(PartyBacklog::waitingBytes).sum());
-	}
-
-	private void setReserve(long waitingBytes) {
+		// Backlogs still end while a closed partition waits for its running calls.
+		long waitingBytes = this.isClosed ? 0 : all().stream().mapToLong(PartyBacklog::waitingBytes).sum();
 		this.range.memory().moveToReserve(waitingBytes - this.inReserve);
 		this.inReserve = waitingBytes;
 	}
@@ -479,7 +479,8 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 	@Override
 	public void close() {
 		all().forEach((backlog) -> backlog.limitReadAhead(0));
-		setReserve(0);
+		this.isClosed = true;
+		countReserve();
 	}
 
 	@Override
