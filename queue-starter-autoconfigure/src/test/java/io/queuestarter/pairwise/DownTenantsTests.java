@@ -2,6 +2,7 @@ package io.queuestarter.pairwise;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 
@@ -206,7 +207,8 @@ class DownTenantsTests {
 			variants = { "down, 1, 200000", "limited, 1, 400000" })
 	void largeRecordsOfStuckTenantsLeaveMemoryToASlowOne(String trouble, int partitions, int bytes) {
 		Setup setup = new Setup().with("dispatch.tenant-header", "tenant").on(1, partitions);
-		setup.tenantRate = (queue, tenant) -> (tenant.equals("slow") || trouble.equals("down")) ? null
+		AtomicBoolean isHeld = new AtomicBoolean(!trouble.equals("down"));
+		setup.tenantRate = (queue, tenant) -> (tenant.equals("slow") || !isHeld.get()) ? null
 				: trouble.equals("paused") ? 0 : 0.1;
 		start(setup);
 		this.world.step = 50;
@@ -227,6 +229,9 @@ class DownTenantsTests {
 		run(10_000, () -> false);
 
 		assertThat(Shop.finished(slow) - finished).as("four fifths of what 250 slots allow").isGreaterThan(2_000);
+		// The records whose content was dropped come back.
+		isHeld.set(false);
+		recover();
 	}
 
 	private static Setup setup() {
