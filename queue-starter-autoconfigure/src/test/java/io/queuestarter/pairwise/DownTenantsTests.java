@@ -14,6 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Effort;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -152,6 +153,26 @@ class DownTenantsTests {
 		assertThat(this.isPaused).isTrue();
 		assertThat(copies()).isLessThanOrEqualTo(BACKLOG / 5 + WINDOW / 4);
 		recover();
+	}
+
+	/** The search keeps the name of each tenant that it has passed. */
+	@Test
+	@Variant(of = "copyingEndsOnceTooManyTenantsHaveFailed")
+	void searchForAHealthyTenantEndsAfterAThousandThatCannotStart() {
+		Setup setup = new Setup().with("dispatch.tenant-header", "tenant").with("ledger.capacity", 1_500);
+		setup.tenantRate = (queue, tenant) -> tenant.equals("down") ? null : 0;
+		start(setup);
+		// The rate of a tenant is known only while one of its records waits.
+		send(1_100, (number) -> "held" + number);
+		run(3_000, () -> false);
+		long polled = this.world.kafka.polled;
+		send(3_000, (number) -> "down");
+		send(10_000, (number) -> "held" + number % 1_100);
+		run(3_000, () -> false);
+
+		assertThat(this.isPaused).isTrue();
+		assertThat(this.world.kafka.polled - polled).as("the outage, and a thousand further tenants")
+			.isBetween(4_000L, 6_000L);
 	}
 
 	@Test

@@ -335,6 +335,7 @@ final class FakeConsumer implements InvocationHandler {
 						log.subList(from, to).stream().filter(Predicate.not(this.kafka.removed::contains)).toList());
 				next.put(partition, new OffsetAndMetadata(to));
 				this.positions.put(partition, (long) to);
+				this.kafka.polled += to - from;
 				room -= to - from;
 			}
 		}

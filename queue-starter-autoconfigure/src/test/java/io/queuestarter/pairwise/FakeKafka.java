@@ -55,6 +55,9 @@ final class FakeKafka {
 	/** The answer to each request for the settings of a topic. */
 	Errors configError = Errors.NONE;
 
+	/** Number of offsets that all consumers have polled. */
+	long polled;
+
 	/** The brokers' {@code offset.metadata.max.bytes}. */
 	int metadataLimit = 4096;
 
