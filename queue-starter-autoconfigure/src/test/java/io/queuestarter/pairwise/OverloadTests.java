@@ -13,6 +13,7 @@ import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Effort;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -53,6 +54,25 @@ class OverloadTests {
 		SmallService service = new SmallService(4, () -> 1_000);
 
 		assertThat(processed(idle(new Setup(), instances), service, 3_000, 10 * MINUTE)).isGreaterThan(0.8 * 2_400);
+	}
+
+	/** Some instances see only timeouts, as if each of their tenants hung. */
+	@ParameterizedTest
+	@CsvSource({ "4, 5", "1, 5" })
+	@Variant(of = "serviceThatOnlyTheQueueTimesOutIsKeptBusy")
+	@Tag("slow")
+	void serviceThatTenantsShareIsKeptBusy(int instances, int tenants) {
+		World world = idle(new Setup().with("dispatch.tenant-header", "tenant"), instances);
+		SmallService service = new SmallService(4, () -> 1_000);
+		Random random = new Random(1);
+		List<Trip> trips = world.send(3_000, (trip, number) -> {
+			trip.service = service;
+			trip.tenant = "tenant" + random.nextInt(tenants);
+		});
+		world.run(10 * MINUTE);
+
+		assertThat(trips).allMatch((trip) -> trip.letter == null);
+		assertThat(Shop.finished(trips)).isGreaterThan(2_400 * 4 / 5);
 	}
 
 	@Test

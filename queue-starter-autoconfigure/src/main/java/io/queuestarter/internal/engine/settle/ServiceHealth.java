@@ -130,11 +130,12 @@ final class ServiceHealth {
 		FailedAttempts earlier = attempt.delivery().failedAttempts();
 		TimeoutCause cause = (!earlier.isHeld() && looksLikeTimeout(attempt, failure, nowNanos))
 				? this.concurrencyLimit.noteTimeout(attempt.startedNanos(), nowNanos) : null;
-		// A tenant that keeps timing out says no more about the services of the others.
+		// A tenant that keeps timing out may hang alone. But other instances may also have
+		// overloaded a service that all tenants share.
 		String tenant = attempt.delivery().tenantOrNull();
 		if (tenant != null && (cause != null || failure.isAnyTimeout()) && this.dispatcher.timedOut(tenant)
-				&& (cause == TimeoutCause.SERVICE || cause == TimeoutCause.UNKNOWN)) {
-			cause = TimeoutCause.TASK;
+				&& cause == TimeoutCause.SERVICE) {
+			cause = TimeoutCause.UNKNOWN;
 		}
 		// A merged dead letter or a record of a failed batch counts only towards an
 		// overload.
