@@ -20,6 +20,7 @@ import io.queuestarter.internal.engine.ledger.CrashMark;
 import io.queuestarter.internal.engine.pace.TenantHold;
 import io.queuestarter.internal.engine.pace.TenantPace;
 import io.queuestarter.testkit.Cases;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -243,6 +244,48 @@ class TenantPaceTests {
 		int before = this.world.started.size();
 		this.world.run(20_000);
 		assertThat(this.world.started.size() - before).isGreaterThan((200 + 2 * tenants) * 9 / 10);
+	}
+
+	@Test
+	@Tag("slow")
+	@Variant(of = "tenantRunsAtItsRateBehindMoreBacklogsThanCanBeDeferred")
+	void droppedRecordsShareTheRateWithThoseOfAnotherPartition() {
+		start(this.setup.on(1, 2).with("dispatch.tenant-rate", "6/m"));
+		List<Trip> dropped = Ledgers.ofTenant(this.world.send(1_000 * 20, (trip, number) -> {
+			trip.tenant = "slow" + number % 1_000;
+			trip.partition = 0;
+		}), "slow0");
+		this.world.run(5_000);
+		this.world.send(100, (trip, number) -> {
+			trip.tenant = "slow0";
+			trip.partition = 1;
+		});
+		this.world.run(MINUTE);
+
+		assertThat(startsWithin(MINUTE, dropped).getFirst()).as("of six starts").isGreaterThanOrEqualTo(2);
+	}
+
+	/** An ordered partition fetches the dropped retries of all tenants in one line. */
+	@Test
+	@Tag("slow")
+	void droppedRetryOfALimitedTenantDelaysNoOther() {
+		this.rates.put("limited", 0.05);
+		start(withBean().with("ordering", "key").with("buffer.max-size", "300KB"));
+		this.world.run(3_000);
+		List<Trip> all = this.world.send(20_000, (trip, number) -> {
+			trip.tenant = (number < 10) ? "limited" : "free";
+			trip.key = "key" + number;
+			if (number < 10 || number % 40 == 0) {
+				trip.bytes = 2_000;
+				trip.retryAfter = 5_000;
+				trip.retries = 15;
+			}
+		});
+		this.world.run(50_000);
+
+		assertThat(Ledgers.ofTenant(all, "free")).filteredOn((trip) -> trip.retryAfter > 0)
+			.extracting((trip) -> trip.starts.size())
+			.allMatch((attempts) -> attempts >= 9, "an attempt every five seconds");
 	}
 
 	@Test

@@ -612,6 +612,10 @@ public final class Dispatcher<T> {
 		return (this.tenants != null) ? this.tenants.holdOf(task) : null;
 	}
 
+	boolean hasLineOfTenant(T task) {
+		return read(this.tenants, (all) -> all.hasLine(all.tenantOf(task)), false);
+	}
+
 	private boolean mayStart(T task) {
 		return this.tenants == null || this.tenants.mayStart(task);
 	}

@@ -213,6 +213,11 @@ public final class TaskQueue<T> {
 		return this.dispatcher.holdOf(task);
 	}
 
+	/** Whether several tasks of a task's tenant wait in any one queue. */
+	public boolean hasLineOfTenant(T task) {
+		return this.dispatcher.hasLineOfTenant(task);
+	}
+
 	/**
 	 * Drops waiting tasks.
 	 * @param shouldDrop selects the tasks to drop; called under the lock

@@ -271,6 +271,12 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 		return this.silenced.keySet().stream().anyMatch(this::hasWaiting);
 	}
 
+	/** Whether several tasks of a tenant wait in one queue that is not paused. */
+	boolean hasLine(String tenant) {
+		return tasksOf(tenant).stream()
+			.anyMatch((tenantTasks) -> !tenantTasks.queue.paused && tenantTasks.tasks.size() > 1);
+	}
+
 	private boolean hasWaiting(String tenant) {
 		for (TenantOrder<T> order : this.orders.values()) {
 			if (order.waiting(tenant) > 0) {

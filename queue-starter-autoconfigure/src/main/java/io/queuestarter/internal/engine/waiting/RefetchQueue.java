@@ -39,15 +39,15 @@ final class RefetchQueue {
 
 	private final PartitionRange range;
 
+	/** The retries of an ordered source partition share a queue, whatever their tenant. */
+	private final boolean isOfOneTenant;
+
 	private final NavigableMap<Long, Delivery> dropped = new TreeMap<>();
 
 	private final PriorityQueue<Delivery> wanted = new PriorityQueue<>(Comparator.comparingLong(Delivery::offset));
 
-	/**
-	 * Wanted records that were fetched and wait for a slot. One that waits for its key
-	 * again does not count, because the record before it may still need to be fetched.
-	 */
-	private final Fetched ready = new Fetched((delivery) -> delivery.waitsFor() != WaitReason.KEY);
+	/** Wanted records that were fetched and wait for a slot. */
+	private final Fetched ready = new Fetched(this::goesFirst);
 
 	/** Records that were restored before they were wanted, and wait for their key. */
 	private final Fetched ahead = new Fetched((delivery) -> true);
@@ -61,10 +61,20 @@ final class RefetchQueue {
 	/** The memory for each key of {@code followers}. */
 	private long bytesPerKey;
 
-	RefetchQueue(PartitionRange range, @Nullable RetryMemory retryMemory, @Nullable DroppedFollowers followers) {
+	RefetchQueue(PartitionRange range, boolean isOfOneTenant, @Nullable RetryMemory retryMemory,
+			@Nullable DroppedFollowers followers) {
+		this.isOfOneTenant = isOfOneTenant;
 		this.followers = followers;
 		this.retryMemory = retryMemory;
 		this.range = range;
+	}
+
+	/**
+	 * Whether a fetched record runs before those that are still dropped. It may instead
+	 * wait for one of its key, or for a hold that does not concern the other tenants.
+	 */
+	private boolean goesFirst(Delivery delivery) {
+		return delivery.waitsFor() != WaitReason.KEY && (this.isOfOneTenant || !delivery.isHeldForTenant());
 	}
 
 	PartitionRange range() {
@@ -150,22 +160,24 @@ final class RefetchQueue {
 			return !this.range.memory().bytes().isReserveSpent();
 		}
 		Delivery first = this.wanted.peek();
-		if (first != null && wouldWaitWithAnEntry(first)) {
+		if (!this.ready.isBelow(allowance) || (first != null && wouldWaitWithAnEntry(first))) {
 			return false;
 		}
-		return this.ready.isBelow(allowance) && !this.range.memory().bytes().isReserveSpent() && (first == null
+		return !this.range.memory().bytes().isReserveSpent() && (first == null
 				|| (this.range.window().mayFetch(first.offset(), this.ready.records.size() < MIN_RECORDS_PER_FETCH)
 						&& (this.retryMemory == null || this.retryMemory.allows(first))));
 	}
 
 	/**
 	 * Whether a record would only wait for its tenant's rate, and meanwhile take scarce
-	 * commit metadata from those that could run.
+	 * commit metadata from those that could run. No other tenant may wait behind it. And if
+	 * records of its tenant wait in memory, one must join them, or they take each start.
 	 */
 	private boolean wouldWaitWithAnEntry(Delivery delivery) {
 		TaskQueue<Delivery> queue = delivery.queue();
-		return queue != null && queue.holdOfTenant(delivery) == Obstacle.TENANT_RATE && !delivery.hasRestoreAction()
-				&& this.range.window().isMetadataHalfFull();
+		return this.isOfOneTenant && queue != null && queue.holdOfTenant(delivery) == Obstacle.TENANT_RATE
+				&& !delivery.hasRestoreAction() && this.range.window().isMetadataHalfFull()
+				&& !(this.ready.records.isEmpty() && queue.hasLineOfTenant(delivery));
 	}
 
 	/**

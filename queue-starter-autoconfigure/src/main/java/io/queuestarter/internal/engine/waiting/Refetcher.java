@@ -173,7 +173,8 @@ public final class Refetcher implements RereadClient {
 
 	private RefetchQueue open(Key queueKey) {
 		return this.queues.computeIfAbsent(queueKey,
-				(key) -> new RefetchQueue(key.range(), (key.attempted() != Attempted.NEVER) ? this.retryMemory : null,
+				(key) -> new RefetchQueue(key.range(), !key.isOfFirsts(),
+						(key.attempted() != Attempted.NEVER) ? this.retryMemory : null,
 						key.isOfFollowers() ? new DroppedFollowers() : null));
 	}
 
@@ -473,6 +474,10 @@ public final class Refetcher implements RereadClient {
 
 		static Key ofFirst(Delivery delivery) {
 			return new Key(delivery.range(), delivery.context().index(), "", Attempted.HERE, false);
+		}
+
+		boolean isOfFirsts() {
+			return this.attempted == Attempted.HERE && this.range.role().buffer() == TopicRole.Buffer.COMMON;
 		}
 
 		static Key of(Delivery delivery) {
