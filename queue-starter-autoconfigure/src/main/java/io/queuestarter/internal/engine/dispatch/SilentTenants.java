@@ -41,10 +41,10 @@ final class SilentTenants {
 	/** Whether they have all the slots that they may have. */
 	private boolean isFull;
 
-	/** The first update at which they had, or null. */
+	/** The first {@link #update} since {@link #isFull} was set, or null. */
 	private @Nullable Long fullSinceNanos;
 
-	/** Whether that was a second ago. */
+	/** Whether they have been waiting for at least a second. */
 	private boolean isLasting;
 
 	/** Returns null unless the tenant must wait. */

@@ -293,6 +293,7 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 			boolean hadFreedBuffer = this.hasFreedBuffer;
 			this.silenced.compute(tenant, (same, before) -> wait);
 			reorder(tenant, wasAtLimit);
+			// One start can sort many tenants, and any of them may free the buffer.
 			this.hasFreedBuffer |= hadFreedBuffer;
 		}
 	}

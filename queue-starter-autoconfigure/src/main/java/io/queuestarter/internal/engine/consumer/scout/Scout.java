@@ -21,7 +21,8 @@ import io.queuestarter.internal.engine.reread.Pass;
 final class Scout implements Pass {
 
 	/**
-	 * It gives up after so many tenants that cannot start, because all seem to be down.
+	 * Limits memory. The search rests while so many tenants that it has passed cannot
+	 * start, such as those with a rate of zero.
 	 */
 	private static final int MAX_TENANTS = 1_000;
 

@@ -74,7 +74,10 @@ public final class ByteBudget {
 		return counted(this.held.get()) >= limit() * fraction;
 	}
 
-	/** Half of the reserve remains for large records. */
+	/**
+	 * The part of the held bytes that counts against the limit. Those that were moved to
+	 * the reserve may take only half of it, because large records need the rest.
+	 */
 	private long counted(long bytes) {
 		long exempt = this.inReserve.get();
 		return (exempt > 0) ? bytes - Math.min(exempt, reserve() / 2) : bytes;
