@@ -1,9 +1,7 @@
 package io.queuestarter.upgrade;
 
-import java.io.File;
 import java.io.IOException;
 import java.lang.reflect.Method;
-import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.LongBuffer;
 import java.nio.file.Files;
@@ -144,12 +142,7 @@ class DeferredKeysUpgradeTests {
 	/** The release would take the deferred records without a key for finished. */
 	@Test
 	void latestReleaseReadsATableUnlessItHasTheNullKey() throws Exception {
-		List<URL> urls = new ArrayList<>();
-		for (String entry : Release.latestClassPath().split(File.pathSeparator)) {
-			urls.add(Path.of(entry).toUri().toURL());
-		}
-		try (URLClassLoader release = new URLClassLoader(urls.toArray(URL[]::new),
-				ClassLoader.getPlatformClassLoader())) {
+		try (URLClassLoader release = Release.latestClassLoader()) {
 			Method decode = release.loadClass(RELEASED_CODEC).getMethod("decode", long.class, String.class);
 
 			assertThat((Optional<?>) decode.invoke(null, 10, commitWith(new byte[0]))).isPresent();

@@ -4,8 +4,11 @@ import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URISyntaxException;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -109,6 +112,15 @@ public record Release(String name) {
 		return latestClassPath;
 	}
 
+	/** Loads the classes of the latest release. */
+	static URLClassLoader latestClassLoader() throws IOException, InterruptedException, URISyntaxException {
+		List<URL> urls = new ArrayList<>();
+		for (String entry : latestClassPath().split(File.pathSeparator)) {
+			urls.add(Path.of(entry).toUri().toURL());
+		}
+		return new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
+	}
+
 	private String build(Path folder) throws IOException, InterruptedException, URISyntaxException {
 		String archive = folder.resolve("main.tar").toString();
 		boolean isInHistory = run("git", "cat-file", "-e", this.name) == 0;
@@ -122,8 +134,11 @@ public record Release(String name) {
 		String classes = folder.resolve("resources").toString();
 		String current = Path.of(QueueListener.class.getProtectionDomain().getCodeSource().getLocation().toURI())
 			.toString();
-		String path = System.getProperty("java.class.path").replace(current, classes);
-		assertThat(path).contains(classes);
+		List<String> entries = new ArrayList<>(List.of(System.getProperty("java.class.path").split(File.pathSeparator)));
+		assertThat(entries.removeIf((entry) -> Path.of(entry).equals(Path.of(current)))).isTrue();
+		// The release comes first, in case this version has several folders of classes.
+		entries.addFirst(classes);
+		String path = String.join(File.pathSeparator, entries);
 		try (Stream<Path> files = Files.walk(folder)) {
 			String[] arguments = Stream
 				.concat(Stream.of("-proc:none", "-parameters", "-nowarn", "-cp", path, "-d", classes),
