@@ -75,6 +75,7 @@ public record NewestOfKey(ParkedRecords parkedRecords, Outcomes outcomes) implem
 	@Override
 	public void end(Delivery older) {
 		older.runReleaseAction();
+		older.range().superseded().increment();
 		this.parkedRecords.inOutage().replaceTrial(older);
 		// Whoever sees the next record of the key run must find this one counted.
 		this.outcomes.superseded(older);

@@ -28,6 +28,7 @@ import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
 import io.queuestarter.internal.engine.consumer.intake.PendingRecordEvictor;
 import io.queuestarter.internal.engine.consumer.intake.PriorityTracker;
+import io.queuestarter.internal.engine.consumer.intake.ReadFirst;
 import io.queuestarter.internal.engine.consumer.intake.RetentionLoss;
 import io.queuestarter.internal.engine.consumer.rebalance.LateCalls;
 import io.queuestarter.internal.engine.consumer.rebalance.PartitionRevoker;
@@ -144,6 +145,7 @@ public final class ConsumerWiring {
 				sideCatchUp::proceed,
 				(now) -> queue.checkLetters(rangesOf),
 				(now) -> flowControl.measureReadAheadIfDue(positions, now),
+				new ReadFirst(flowControl, positions)::update,
 				admitter,
 
 				// 6. Make room, and read again what waits in the log. Admission has shown what fits.

@@ -41,6 +41,11 @@ final class BacklogShare {
 		this.yielding += queue.yields ? change : 0;
 	}
 
+	/** Number of running tasks of the queues that yield. */
+	int runningOfYielding() {
+		return this.yielding;
+	}
+
 	/** Sets whether a queue yields, and counts its running tasks accordingly. */
 	void setYielding(TaskQueue<?> queue, boolean yields) {
 		int tasks = queue.running;

@@ -47,6 +47,12 @@ public final class Dispatcher<T> {
 	 */
 	private static final int RETRY_SHARE = 8;
 
+	/**
+	 * Queues that yield, because their tasks may soon be superseded, use one in this many
+	 * slots.
+	 */
+	private static final int OUTDATED_SHARE = 32;
+
 	final BriefLock lock = new BriefLock();
 
 	final WaitingTasks<T> waitingTasks;
@@ -638,7 +644,13 @@ public final class Dispatcher<T> {
 	}
 
 	boolean mayTake() {
-		return !isStoppedOrPaused() && this.slots.available() > 0;
+		return !isStoppedOrPaused() && availableSlots() > 0;
+	}
+
+	private int availableSlots() {
+		int available = this.slots.available();
+		return supersedes() ? Math.min(available,
+				this.waitingTasks.startableWithin(Math.max(batchSize(), this.slots.limit() / OUTDATED_SHARE))) : available;
 	}
 
 	/**
@@ -695,7 +707,7 @@ public final class Dispatcher<T> {
 	 * assumed to need its own worker. Also wakes the workers that linger to fill a batch.
 	 */
 	private int workersWanted() {
-		int free = this.slots.available();
+		int free = availableSlots();
 		if (free == 0) {
 			return 0;
 		}

@@ -198,9 +198,9 @@ public final class TaskQueue<T> {
 		return this.dispatcher.locked(() -> this.dispatcher.waitingTasks.sizeBelowLimit(this));
 	}
 
-	/** Number of {@link #buffered} tasks, if later tasks may supersede them; else 0. */
-	public int supersedable() {
-		return this.dispatcher.supersedes() ? buffered() : 0;
+	/** Whether later tasks supersede those of their key that wait. */
+	public boolean supersedes() {
+		return this.dispatcher.supersedes();
 	}
 
 	/** The first reason that keeps a submitted task from getting a slot. */
@@ -245,7 +245,7 @@ public final class TaskQueue<T> {
 	/**
 	 * Sets whether the tasks of other queues of its rank go first, as new records do
 	 * before the backlog of {@code fresh-first}. Queues that yield still get the slots
-	 * that no other task wants, and together at least a fifth of the slots in use.
+	 * that no other task wants, and together at least a fifth of the slots in use. But if tasks are superseded, they get only a few of the unwanted slots.
 	 */
 	public void yieldToOthers(boolean isYielding) {
 		if (isYielding != this.yields) {

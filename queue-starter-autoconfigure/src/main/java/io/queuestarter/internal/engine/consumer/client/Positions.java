@@ -110,7 +110,8 @@ public final class Positions {
 		return lagOr(1, partition) == 0;
 	}
 
-	private long lagOr(long unknown, TopicPartition partition) {
+	/** The offsets that the consumer has not polled yet, or the given value. */
+	public long lagOr(long unknown, TopicPartition partition) {
 		try {
 			return this.consumer.currentLag(partition).orElse(unknown);
 		}

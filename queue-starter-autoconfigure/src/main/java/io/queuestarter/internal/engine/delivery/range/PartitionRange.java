@@ -5,6 +5,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.concurrent.atomic.LongAdder;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -50,6 +51,8 @@ public final class PartitionRange {
 	private long end;
 
 	private final PartitionTasks queues;
+
+	private final LongAdder superseded = new LongAdder();
 
 	/**
 	 * Volatile, and written by the consumer thread; offset after the highest record that
@@ -368,6 +371,11 @@ public final class PartitionRange {
 	/** Records of the partition that wait for a slot. */
 	public PartitionTasks queues() {
 		return this.queues;
+	}
+
+	/** Counts its records that newer ones have superseded. */
+	public LongAdder superseded() {
+		return this.superseded;
 	}
 
 	public RangeMemory memory() {

@@ -50,13 +50,14 @@ public record PartitionTasks(List<TaskQueue<Delivery>> own, List<TaskQueue<Deliv
 		return fewest(TaskQueue::buffered);
 	}
 
+	/** Whether newer records supersede those of their key that wait. */
+	public boolean supersede() {
+		return this.own.getFirst().supersedes();
+	}
+
 	/** Number of records that wait for a slot, and that newer ones may supersede. */
 	int supersedable() {
-		int sum = 0;
-		for (TaskQueue<Delivery> queue : this.own) {
-			sum += queue.supersedable();
-		}
-		return sum;
+		return supersede() ? this.own.stream().mapToInt(TaskQueue::buffered).sum() : 0;
 	}
 
 	private int fewest(ToIntFunction<TaskQueue<Delivery>> count) {
@@ -94,7 +95,7 @@ public record PartitionTasks(List<TaskQueue<Delivery>> own, List<TaskQueue<Deliv
 	/**
 	 * Sets whether the records of other task queues go first.
 	 * @param isYielding {@code true} for the old records of a gap, which yield to new
-	 * records
+	 * records, and for records that unread ones may supersede
 	 */
 	public void yieldToOthers(boolean isYielding) {
 		this.own.forEach((queue) -> queue.yieldToOthers(isYielding));
