@@ -24,7 +24,7 @@ class OrderedSettingsTests {
 		.withBean(Ledger.class);
 
 	@ParameterizedTest
-	@CsvSource({ "ordering=key,ON", "ordering=partition,UNSUPPORTED", "ordering=unordered,UNSUPPORTED",
+	@CsvSource({ "ordering=key,ON", "ordering=latest,ON", "ordering=partition,UNSUPPORTED", "ordering=unordered,UNSUPPORTED",
 			"lanes.header=lane,UNSUPPORTED", "ledger.capacity=100,OFF" })
 	void keysAreDeferredWhereverThatCanWork(String setting, Deferring result) {
 		this.runner.withPropertyValues(OWN + setting)
@@ -57,6 +57,14 @@ class OrderedSettingsTests {
 				.extracting(QueueSettings.Origin::value)
 				.containsExactly(attempts, time);
 		});
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "inbox=record, 'inbox is record, set by kafka-queue.defaults.inbox, but ordering is latest'",
+			"max-age=1h, 'set by kafka-queue.defaults.max-age, but ordering is latest'" })
+	void latestRefusesSettingsThatMayDropTheNewestRecord(String setting, String message) {
+		this.runner.withPropertyValues(OWN + "ordering=latest", "kafka-queue.defaults." + setting)
+			.run((context) -> assertThat(context).getFailure().rootCause().hasMessageContaining(message));
 	}
 
 	private static QueueSettings settings(ApplicationContext context) {

@@ -93,15 +93,20 @@ class RecipeTests {
 	}
 
 	@Test
-	void changesOfARowKeepTheirOrderAndTombstonesPass() throws IOException {
-		Recipe changes = read("database-changes", "shop.public.customers").start();
+	void newestChangeOfEachRowIsAppliedAndATombstoneRemovesIt() throws IOException {
+		Recipe changes = read("database-changes", "shop.public.customers");
 		for (String change : Arrays.asList("{'op':'c','before':null,'after':{'id':7,'name':'Ada'}}",
-				"{'op':'d','before':{'id':7},'after':null}", null, "{'op':'c','after':{'id':7,'name':'Eve'}}")) {
-			changes.send("shop.public.customers", "{\"id\":7}", change);
+				"{'op':'d','before':{'id':7},'after':null}", null)) {
+			changes.send("shop.public.customers", "7", change);
 		}
+		changes.send("shop.public.customers", "8", "{'op':'c','after':{'id':8,'name':'Eva'}}");
+		changes.send("shop.public.customers", "8", "{'op':'u','after':{'id':8,'name':'Eve'}}");
+		changes.send("shop.public.customers", "9", "{'op':'d','before':{'id':9},'after':null}");
 
-		assertThat(changes.awaitCalls(3)).containsExactly("put[Customer[id=7, name=Ada]]", "remove[7]",
-				"put[Customer[id=7, name=Eve]]");
+		changes.start().awaitCommit("search-index", "shop.public.customers", 6);
+
+		assertThat(changes.calls()).containsExactlyInAnyOrder("remove[7]", "put[8, Customer[id=8, name=Eve]]",
+				"remove[9]");
 	}
 
 	@Test

@@ -74,6 +74,8 @@ public final class LatestRun {
 			JsonMapper.shared()
 				.writeValue(Path.of(args[3]), new Figures(rounds.getFirst(), rounds.getLast(), run.busyKey(args[2])));
 		}
+		// The Parallel Consumer leaves threads behind.
+		System.exit(0);
 	}
 
 	private Backlog backlog(String topic) throws Exception {
@@ -100,7 +102,7 @@ public final class LatestRun {
 					.toList());
 	}
 
-	/** For each change, the calls that end from its send until the index has it. */
+	/** For each change, the calls that write an older version after its send. */
 	private int[] busyKey(String topic) throws Exception {
 		Index index = new Index(BUSY_CHANGES, 1);
 		long[] sent = new long[BUSY_CHANGES + 1];
@@ -118,7 +120,7 @@ public final class LatestRun {
 			index.awaitNewest();
 		}
 		return IntStream.rangeClosed(1, BUSY_CHANGES)
-			.map((version) -> 1 + (int) index.writes.stream()
+			.map((version) -> (int) index.writes.stream()
 				.filter((write) -> write.version() < version && write.endNanos() > sent[version])
 				.count())
 			.sorted()

@@ -57,7 +57,14 @@ public record PartitionTasks(List<TaskQueue<Delivery>> own, List<TaskQueue<Deliv
 
 	/** Number of records that wait for a slot, and that newer ones may supersede. */
 	int supersedable() {
-		return supersede() ? this.own.stream().mapToInt(TaskQueue::buffered).sum() : 0;
+		if (!supersede()) {
+			return 0;
+		}
+		int sum = 0;
+		for (TaskQueue<Delivery> queue : this.own) {
+			sum += queue.buffered();
+		}
+		return sum;
 	}
 
 	private int fewest(ToIntFunction<TaskQueue<Delivery>> count) {
