@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * <p>
  * With batches, followers may join the owner's batch as <em>companions</em>. For example,
  * tasks 1, 2 and 3 of a key run in one batch while task 4 waits. If the batch fails, 1, 2
- * and 3 run again one after the other, and only then does 4 start.
+ * and 3 run again, and only then does 4 start. They share a batch again as far as they
+ * return to a regular queue, and otherwise run one after the other.
  * <p>
  * An <em>overtaker</em> takes the key from an owner with a later position, as soon as no
  * task of the key has a slot. That owner becomes its first companion, and so runs next.
@@ -172,15 +173,26 @@ final class KeyOrdering<T> {
 	}
 
 	/**
-	 * Lets the next follower of a key join the batch of the given task. This is possible
-	 * only if the owner and all its companions have a slot and do not run yet.
+	 * Lets the next task of a key join the batch of the given task: a companion that must
+	 * run again, or else a follower. This is possible only if all tasks before it have a
+	 * slot and do not run yet.
 	 * @param task a task that has a slot and does not run yet
 	 * @return the task that joined, or null if none may
 	 */
 	@Nullable Follower<T> join(T task, Predicate<T> mayStart) {
 		KeyState<T> keyState = stateOf(task);
-		if (keyState == null || !keyState.isAboutToRun() || peek(keyState.overtakers) != null || isSupersedable(task)) {
+		if (keyState == null || keyState.slots - keyState.companionSlots != 1 || peek(keyState.overtakers) != null
+				|| isSupersedable(task)) {
 			return null;
+		}
+		Companion<T> companion = firstWithoutSlot(keyState);
+		if (companion != null) {
+			TaskQueue<T> queue = companion.queue;
+			if (queue == null || !queue.regular || !queue.isServed() || !mayStart.test(companion.task)) {
+				return null;
+			}
+			companion.queue = null;
+			return endWaitForRetry(queue, companion.task);
 		}
 		Follower<T> next = peek(keyState.followers);
 		if (next == null || !next.queue().regular || next.queue().paused || !mayStart.test(next.task())) {
@@ -191,12 +203,29 @@ final class KeyOrdering<T> {
 		return next;
 	}
 
+	/** The first unfinished companion without a slot. Forgets the finished ones before it. */
+	private @Nullable Companion<T> firstWithoutSlot(KeyState<T> keyState) {
+		if (keyState.companions == null || keyState.companions.size() == keyState.companionSlots) {
+			return null;
+		}
+		for (Iterator<Companion<T>> all = keyState.companions.iterator(); all.hasNext();) {
+			Companion<T> companion = all.next();
+			if (!companion.hasSlot) {
+				if (!this.order.isFinished(companion.task)) {
+					return companion;
+				}
+				all.remove();
+				endWaitForRetry(companion.queue, companion.task);
+			}
+		}
+		return null;
+	}
+
 	/** A task got a slot. */
 	void taken(T task) {
 		KeyState<T> keyState = stateOf(task);
 		if (keyState != null) {
-			keyState.slots++;
-			keyState.companionSlots += (keyState.task != task) ? 1 : 0;
+			keyState.countSlot(task, 1);
 		}
 	}
 
@@ -204,8 +233,7 @@ final class KeyOrdering<T> {
 	void freed(T task) {
 		KeyState<T> keyState = stateOf(task);
 		if (keyState != null) {
-			keyState.slots--;
-			keyState.companionSlots -= (keyState.task != task) ? 1 : 0;
+			keyState.countSlot(task, -1);
 			queueNext(keyState);
 		}
 	}
@@ -423,6 +451,8 @@ final class KeyOrdering<T> {
 		/** Queue for its next run, while it waits for the tasks before it. */
 		private @Nullable TaskQueue<T> queue;
 
+		private boolean hasSlot;
+
 		Companion(T task) {
 			this.task = task;
 		}
@@ -470,10 +500,14 @@ final class KeyOrdering<T> {
 			return this.overtakers;
 		}
 
-		/** Whether the owner and all companions have exactly one slot each. */
-		boolean isAboutToRun() {
-			int waiting = (this.companions != null) ? this.companions.size() - this.companionSlots : 0;
-			return waiting == 0 && this.slots - this.companionSlots == 1;
+		/** The owner or a companion has got a slot (1), or has released it (-1). */
+		void countSlot(T member, int change) {
+			this.slots += change;
+			Companion<T> companion = (this.task != member) ? companion(member) : null;
+			if (companion != null) {
+				companion.hasSlot = change > 0;
+				this.companionSlots += change;
+			}
 		}
 
 		ArrayDeque<Companion<T>> companions() {

@@ -280,7 +280,7 @@ class DispatcherBatchTests {
 
 	/** Others look for tasks between the answer of a run and the end of its slots. */
 	@Test
-	void noTaskJoinsOneThatIsTakenAgainWhileItsCompanionWaitsBehindIt() {
+	void taskThatIsTakenAgainIsJoinedByItsCompanionAndNoLaterTask() {
 		List<String> runs = new ArrayList<>();
 		AtomicReference<@Nullable Dispatcher<KeyedTask>> current = new AtomicReference<>();
 		AtomicReference<@Nullable TaskQueue<KeyedTask>> queue = new AtomicReference<>();
@@ -304,7 +304,7 @@ class DispatcherBatchTests {
 			.submit(IntStream.range(0, 4).mapToObj((number) -> new KeyedTask("k", number)).toList());
 		work();
 
-		assertThat(runs).containsExactly("[k-0, k-1]", "[k-0]", "[k-0]", "[k-1, k-2]", "[k-3]");
+		assertThat(runs).containsExactly("[k-0, k-1]", "[k-0, k-1]", "[k-0, k-1]", "[k-2, k-3]");
 		assertThat(dispatcher.waitingForKey()).isZero();
 	}
 
