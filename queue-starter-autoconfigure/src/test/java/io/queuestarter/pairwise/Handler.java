@@ -74,6 +74,12 @@ final class Handler {
 			runs.get(0).attempt().filtered();
 			return;
 		}
+		Exception ofBulk = this.world.bulkFailure.apply(runs.stream().map(Run::trip).toList());
+		if (ofBulk != null) {
+			runs.forEach((run) -> this.world.history.add(run.trip(), "fails in a bulk of %d", runs.size()));
+			call.failed(ofBulk);
+			return;
+		}
 		if (first.quota != null && !first.quota.accepts(this.world.millis(), first.millis)) {
 			refuse(runs, call, first.quota.refusal);
 			return;

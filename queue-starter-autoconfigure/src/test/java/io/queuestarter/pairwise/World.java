@@ -21,6 +21,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -102,6 +103,9 @@ final class World implements TimeSource {
 	 * Whether a batch goes on after a failure, and throws a {@code QueueBatchException}.
 	 */
 	boolean namesAllFailures;
+
+	/** Gives the exception with which a whole call fails at once, or null. */
+	Function<List<Trip>, Exception> bulkFailure = (bulk) -> null;
 
 	final History history = new History(this);
 

@@ -165,10 +165,32 @@ public final class Delivery extends DeliveryHistory {
 		return (last != null) ? last.circuit() : this.forgottenCircuit;
 	}
 
-	/** A retry that was fetched again runs alone, and within the quota for retries. */
+	/**
+	 * Decides whether the next attempt may share a batch, although it is not the first.
+	 * Only the thread that has ended the record's wait may call this.
+	 */
+	public boolean rejoinsBatches(long nowNanos) {
+		Circuit circuit = lastCircuit();
+		Long failed = lastFailedNanos();
+		if (circuit != null && failed != null
+				&& circuit.nanosSinceLastPause(tenantOrNull(), nowNanos) < nowNanos - failed) {
+			failedAttempts().membership().paused();
+		}
+		return sharesBatches();
+	}
+
+	private boolean sharesBatches() {
+		FailedAttempts failed = failedAttemptsOrNull();
+		return failed != null && failed.membership().shares();
+	}
+
+	/**
+	 * A retry that was fetched again runs alone, and within the quota for retries, unless
+	 * it {@linkplain #rejoinsBatches rejoins batches}.
+	 */
 	@Override
 	public @Nullable TaskQueue<Delivery> queue() {
-		return (this.forgottenAttempt > 0) ? range().queues().of(context(), true) : super.queue();
+		return (this.forgottenAttempt > 0 && !sharesBatches()) ? range().queues().of(context(), true) : super.queue();
 	}
 
 	/** Lets a queued record wait until its content is fetched again. */

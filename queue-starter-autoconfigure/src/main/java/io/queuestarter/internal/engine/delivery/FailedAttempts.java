@@ -66,6 +66,8 @@ public final class FailedAttempts {
 	/** Time that it has waited for a hold of its tenant, since its copy was written. */
 	private long heldNanos;
 
+	private final BatchMembership membership = new BatchMembership();
+
 	/** What was counted before the record was moved. */
 	private final @Nullable RetryState stored;
 
@@ -190,6 +192,10 @@ public final class FailedAttempts {
 	/** Notes whether the record has failed so often that it may hold its key for days. */
 	public void held(boolean isHeldNow) {
 		this.isHeld = isHeldNow;
+	}
+
+	public BatchMembership membership() {
+		return this.membership;
 	}
 
 	/** Whether its retries must give way to the records of other keys. */

@@ -7,8 +7,9 @@ import java.util.concurrent.locks.Condition;
 
 /**
  * The loop that the worker threads of a {@link Dispatcher} run if the handler takes
- * batches. Tasks of regular queues, which hold first attempts, share batches; retries run
- * alone. The dispatcher's lock guards all state.
+ * batches. Tasks of regular queues, which hold first attempts, share batches. So do the
+ * retries that return to these queues; other retries run alone. The dispatcher's lock
+ * guards all state.
  */
 /*
  * A worker takes the waiting tasks, up to the batch size, and then lingers for more, like

@@ -18,7 +18,7 @@ import io.queuestarter.internal.engine.copies.DeadLetterReason;
  * @param isAnyTimeout whether the attempt or one of the handler's own clients timed out
  * @param isThrottled whether a client reports that its service gets too many calls, as
  * with HTTP 429. That lowers the limit as a refusal does. For the record, it counts as
- * any other outage.
+ * any other outage, unless it shared a batch.
  */
 public record AttemptFailure(Kind kind, DeadLetterReason reason, Throwable error, @Nullable Duration delay,
 		boolean isAnyTimeout, boolean isThrottled) {
@@ -34,6 +34,11 @@ public record AttemptFailure(Kind kind, DeadLetterReason reason, Throwable error
 	/** Whether a service or resource had no capacity for the record. */
 	public boolean isRefusal() {
 		return this.kind == Kind.SERVICE_BUSY || this.kind == Kind.RESOURCE_BUSY;
+	}
+
+	/** The same error as the refusal of a busy service that names no delay. */
+	public AttemptFailure asRefusal() {
+		return new AttemptFailure(Kind.SERVICE_BUSY, this.reason, this.error, null, false, false);
 	}
 
 	/** What happened, for the log. */

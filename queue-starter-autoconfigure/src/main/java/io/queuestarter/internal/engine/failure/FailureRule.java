@@ -66,7 +66,7 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 				|| (evidence.timeoutCause() != null && evidence.timeoutCause() != TimeoutCause.TASK));
 		if (history.isInFailedBatch()) {
 			return new Decision(Action.RETRY, Count.NO_ATTEMPT, lowersLimit,
-					"not counted: its whole batch has failed, so it runs alone");
+					"not counted: its whole batch has failed");
 		}
 		Count count = countOf(failure.kind(), evidence.state());
 		// A merged letter keeps the default limits, so that its job ends. So does a

@@ -18,6 +18,7 @@ import io.queuestarter.internal.engine.delivery.attempt.AttemptEndedException;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptResultListener;
 import io.queuestarter.internal.engine.delivery.attempt.CallSends;
 import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
+import io.queuestarter.internal.engine.delivery.attempt.SharedCall;
 import io.queuestarter.internal.engine.delivery.transaction.AfterCommit;
 import io.queuestarter.internal.engine.delivery.transaction.OpenSends;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
@@ -95,8 +96,8 @@ final class BatchCall extends TransactionGuard.Call implements HandlerCall, Ackn
 		}
 		TransactionGuard.set(this);
 		this.callSends.enter();
-		boolean hasSeveralRecords = this.attempts.size() > 1;
-		this.attempts.forEach((attempt) -> attempt.enterBatch(this::cancelled, hasSeveralRecords));
+		SharedCall shared = (this.attempts.size() > 1) ? new SharedCall() : null;
+		this.attempts.forEach((attempt) -> attempt.enterBatch(this::cancelled, shared));
 	}
 
 	/** The calling thread has finished the call. Clears its interrupt flag. */

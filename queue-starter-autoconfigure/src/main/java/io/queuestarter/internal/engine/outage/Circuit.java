@@ -194,6 +194,11 @@ public final class Circuit {
 		return Math.min(this.ofAll.nanosSinceLastPause(nowNanos), narrowestPause(tenant).nanosSinceLastPause(nowNanos));
 	}
 
+	/** Whether the tenant's records are paused, or were in the last minute. */
+	public boolean hasJustPaused(@Nullable String tenant, long nowNanos) {
+		return this.ofAll.wouldRecur(nowNanos) || narrowestPause(tenant).wouldRecur(nowNanos);
+	}
+
 	private OutagePause narrowestPause(@Nullable String tenant) {
 		return Objects.requireNonNullElse(this.ofTenants.find(tenant), this.ofAll);
 	}

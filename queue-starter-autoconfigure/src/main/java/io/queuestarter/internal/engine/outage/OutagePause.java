@@ -145,6 +145,11 @@ public final class OutagePause {
 		return nowNanos - this.lastUsed;
 	}
 
+	/** Whether it is paused, or a pause that began now would have recurred. */
+	boolean wouldRecur(long nowNanos) {
+		return hasEverPaused() && nanosSinceLastPause(nowNanos) < RECURRENCE_NANOS;
+	}
+
 	boolean hasEverPaused() {
 		return this.observed.pausesInARow > 0;
 	}

@@ -17,6 +17,7 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
 import io.queuestarter.internal.engine.delivery.attempt.RequestState;
+import io.queuestarter.internal.engine.delivery.attempt.SharedCall;
 import io.queuestarter.internal.engine.failure.AttemptFailure;
 import io.queuestarter.internal.engine.failure.AttemptFailure.Kind;
 import io.queuestarter.internal.engine.failure.FailureClassifier;
@@ -94,7 +95,12 @@ record FailedRecords(Backoff backoff, RetryBudget budget, ParkedRecords parkedRe
 		// long may be dead-lettered to free its partition.
 		boolean hasBudget = failure.kind() == Kind.OUTAGE && !failure.isThrottled()
 				&& this.routes.sideTopics().areConfigured();
-		retryAfter(hasBudget ? withinBudget(delay, attempt) : delay, attempt, failure, description);
+		delay = hasBudget ? withinBudget(delay, attempt) : delay;
+		SharedCall call = attempt.sharedCall();
+		if (call != null && attempt.delivery().failedAttempts().membership().shares()) {
+			delay = call.delay(failure.delay(), delay, this.time.nanoTime());
+		}
+		retryAfter(delay, attempt, failure, description);
 		if (failure.kind() == Kind.DELAYED) {
 			this.interventions.storeLongDelay(attempt);
 		}
@@ -115,15 +121,16 @@ record FailedRecords(Backoff backoff, RetryBudget budget, ParkedRecords parkedRe
 	 * delay.
 	 * <p>
 	 * Refusals have their own bounds. A busy service chooses the delay, from 100 ms to
-	 * ten minutes. After a busy resource, such as a full executor, it is 100 ms plus a
-	 * random part of the time since the record's first refusal, which adds at most 5 s.
+	 * ten minutes. If it names none, and after a busy resource such as a full executor,
+	 * it is 100 ms plus a random part of the time since the record's first refusal, which
+	 * adds at most 5 s.
 	 */
 	Duration delayOf(Attempt attempt, AttemptFailure failure) {
 		Duration asked = failure.delay();
-		if (failure.kind() == Kind.SERVICE_BUSY) {
-			return withinBusyLimits(Objects.requireNonNull(asked));
+		if (failure.kind() == Kind.SERVICE_BUSY && asked != null) {
+			return withinBusyLimits(asked);
 		}
-		if (failure.kind() == Kind.RESOURCE_BUSY) {
+		if (failure.isRefusal()) {
 			// The delay is random, or records that were refused together would collide
 			// again.
 			long refusedNanos = attempt.delivery().failedAttempts().nanosSinceFirstRefusal(this.time.nanoTime());
@@ -144,7 +151,7 @@ record FailedRecords(Backoff backoff, RetryBudget budget, ParkedRecords parkedRe
 	private static int failuresOf(Attempt attempt) {
 		FailedAttempts counted = attempt.delivery().failedAttempts();
 		return Math.max(attempt.attempt() - attempt.delivery().history().attempts(),
-				counted.faults() + counted.outages());
+				Math.max(counted.faults() + counted.outages(), counted.membership().outages()));
 	}
 
 	static Duration withinBusyLimits(Duration asked) {

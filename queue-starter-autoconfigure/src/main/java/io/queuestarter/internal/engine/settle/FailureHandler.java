@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.log.Errors;
+import io.queuestarter.internal.engine.delivery.BatchMembership;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.FailedAttempts;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
@@ -51,7 +52,39 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 		long now = this.time.nanoTime();
 		RecordHistory history = historyOf(attempt, isOfBatch, now);
 		AttemptFailure failure = this.rule.classifier().classify(error, attempt.isCalled(), history);
-		handle(attempt, this.health.throttling().check(attempt, failure, now), history, now);
+		failure = this.health.throttling().check(attempt, failure, now);
+		// Smaller batches would only bring more calls to a service that gets too many.
+		boolean isRefusal = failure.isThrottled() && attempt.isInSharedCall() && repeatsBatches()
+				&& !history.isRefusedTooLong();
+		handle(attempt, isRefusal ? failure.asRefusal() : failure, history, now);
+	}
+
+	/** Handles a record that its batch has not reached. */
+	void notReached(Attempt attempt) {
+		FailedAttempts failures = attempt.delivery().failedAttempts();
+		failures.excludeLastAttempt();
+		if (repeatsBatches()) {
+			failures.membership().notAtFault();
+		}
+	}
+
+	/** The error handler of an adopted listener repeats its batches by itself. */
+	private boolean repeatsBatches() {
+		return this.health.hasBatches() && !this.listenerDecisions.decidesFailures();
+	}
+
+	private static void noteInMembership(Attempt attempt, AttemptFailure failure) {
+		BatchMembership membership = attempt.delivery().failedAttempts().membership();
+		if (failure.isRefusal() || (failure.isThrottled() && !attempt.isInSharedCall())) {
+			membership.notAtFault();
+		}
+		else if (failure.kind() == Kind.OUTAGE) {
+			// After a client's timeout, the batch may just be too large.
+			membership.metOutage(attempt.isInSharedCall() && !failure.isAnyTimeout());
+		}
+		else {
+			membership.mayBeAtFault();
+		}
 	}
 
 	/**
@@ -102,7 +135,10 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 			return;
 		}
 		attempt.delivery().failedAttempts().held(this.rule.isHeld(history));
-		Evidence evidence = this.health.failed(attempt, failure, history, nowNanos);
+		if (repeatsBatches()) {
+			noteInMembership(attempt, failure);
+		}
+		Evidence evidence = this.health.failed(attempt, failure, history, repeatsBatches(), nowNanos);
 		Decision decision = this.rule.decide(failure, history, evidence, this.failedRecords.canDeadLetter(attempt));
 
 		addToRecord(attempt, failure, history, decision, nowNanos);

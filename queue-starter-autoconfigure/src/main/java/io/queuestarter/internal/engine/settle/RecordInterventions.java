@@ -145,7 +145,10 @@ public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeA
 		Instant now = this.time.brokerNow();
 		long due = (left > 0) ? now.plusNanos(left).toEpochMilli() + 1 : now.toEpochMilli();
 		long working = circuit.workingNanos(delivery.tenantOrNull(), this.time.nanoTime());
-		return new Failure(failure.reason(), delivery.attempts(), failure.error(),
+		// A copy with attempts runs alone, so those that do not count are left out.
+		boolean isBatched = delivery.rejoinsBatches(this.time.nanoTime()) && !delivery.failedAttempts().isCounted();
+		int attempts = isBatched ? delivery.history().attempts() : delivery.attempts();
+		return new Failure(failure.reason(), attempts, failure.error(),
 				delivery.failedAttempts().toRetryState(now.toEpochMilli(), working, due), null);
 	}
 

@@ -110,12 +110,12 @@ final class Refusals {
 	}
 
 	/**
-	 * Whether a scope runs only the record of this attempt, so that a lower limit cannot
+	 * Whether a scope runs only the call of this attempt, so that a lower limit cannot
 	 * help.
 	 */
 	boolean runsAlone(Attempt attempt, Scope kind) {
-		return (kind == Scope.LANE) ? this.dispatcher.limit() == 1 && !attempt.isInSharedCall()
-				: this.scopeLimits.inFlight(tenantOrKeyOf(attempt, kind)) == 1;
+		return (kind == Scope.LANE) ? this.dispatcher.limit() <= this.dispatcher.batchSize()
+				: this.scopeLimits.inFlight(tenantOrKeyOf(attempt, kind)) <= this.dispatcher.batchSize();
 	}
 
 	void lowerLimit(Attempt attempt, Scope kind, AttemptFailure failure, long nowNanos) {

@@ -3,13 +3,16 @@ package io.queuestarter.internal.engine.settle;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
 
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.TimeSource;
+import io.queuestarter.internal.engine.delivery.BatchMembership;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.FailedAttempts;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.attempt.SharedCall;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.dispatch.Obstacle;
 import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
@@ -60,6 +63,9 @@ final class ServiceHealth {
 
 	private final HangingKeys hangingOrderKeys = new HangingKeys();
 
+	/** The batches that were refused or have met an outage since the last success. */
+	private final AtomicInteger failedBatches = new AtomicInteger();
+
 	private final Holding holding;
 
 	private final TimeSource time;
@@ -78,7 +84,14 @@ final class ServiceHealth {
 		return this.throttling;
 	}
 
+	boolean hasBatches() {
+		return this.dispatcher.batchSize() > 1;
+	}
+
 	void succeeded(Attempt attempt, long nowNanos) {
+		if (this.failedBatches.get() != 0) {
+			this.failedBatches.set(0);
+		}
 		Delivery delivery = attempt.delivery();
 		this.concurrencyLimit.succeeded(attempt.startedNanos(), nowNanos);
 		attempt.circuit().succeeded(delivery.tenantOrNull(), attempt.startedNanos(), nowNanos);
@@ -122,10 +135,12 @@ final class ServiceHealth {
 	/**
 	 * Notes a failure in the detectors that it concerns, and returns what they show then.
 	 * Call it before the failure is added to the record.
+	 * @param repeatsBatches whether batches stay together after a refusal or an outage
 	 */
-	Evidence failed(Attempt attempt, AttemptFailure failure, RecordHistory history, long nowNanos) {
+	Evidence failed(Attempt attempt, AttemptFailure failure, RecordHistory history, boolean repeatsBatches,
+			long nowNanos) {
 		if (failure.isRefusal()) {
-			return Evidence.busyFor(noteRefusal(attempt, failure, nowNanos));
+			return Evidence.busyFor(noteRefusal(attempt, failure, repeatsBatches, nowNanos));
 		}
 		FailedAttempts earlier = attempt.delivery().failedAttempts();
 		TimeoutCause cause = (!earlier.isHeld() && looksLikeTimeout(attempt, failure, nowNanos))
@@ -137,8 +152,14 @@ final class ServiceHealth {
 				&& cause == TimeoutCause.SERVICE) {
 			cause = TimeoutCause.UNKNOWN;
 		}
-		// A merged dead letter or a record of a failed batch counts only towards an
-		// overload.
+		// One bad record in each batch looks like an outage, too. So batches do not renew
+		// a pause that has just ended, and leave that to the records that run alone.
+		if (repeatsBatches && history.isInFailedBatch() && failure.kind() == Kind.OUTAGE && !failure.isAnyTimeout()
+				&& !isAmongFirstFailedBatches(attempt) && !attempt.circuit().hasJustPaused(tenant, nowNanos)) {
+			attempt.circuit().failed(callOf(attempt, failure, true, nowNanos), trafficOf(attempt));
+		}
+		// Otherwise, a merged dead letter or a record of a failed batch counts only
+		// towards an overload.
 		if (history.isMerged() || history.isInFailedBatch()) {
 			return new Evidence(stateOfLane(cause), Scope.LANE, cause, Duration.ZERO, 0, null);
 		}
@@ -167,6 +188,15 @@ final class ServiceHealth {
 			noteUnanswered(attempt, nowNanos);
 		}
 		return evidence(attempt, failure, scope, cause, nowNanos);
+	}
+
+	/**
+	 * Counts a failed batch, and returns whether too few have failed in a row to suspect
+	 * their service. The records of one batch would be enough for a pause.
+	 */
+	private boolean isAmongFirstFailedBatches(Attempt attempt) {
+		SharedCall call = attempt.sharedCall();
+		return call != null && call.numberInRow(this.failedBatches::incrementAndGet) <= BatchMembership.FREE_FAILURES;
 	}
 
 	private static State stateOfLane(@Nullable TimeoutCause cause) {
@@ -277,9 +307,9 @@ final class ServiceHealth {
 	 * executor refuses hundreds of records before the first succeeds, so the refusals of
 	 * a resource count only when the limit cannot fall any further.
 	 */
-	private Scope noteRefusal(Attempt attempt, AttemptFailure failure, long nowNanos) {
+	private Scope noteRefusal(Attempt attempt, AttemptFailure failure, boolean repeatsBatches, long nowNanos) {
 		Scope scope = this.refusals.count(attempt, nowNanos);
-		boolean mayPause = scope != Scope.TENANT
+		boolean mayPause = !(repeatsBatches && isAmongFirstFailedBatches(attempt)) && scope != Scope.TENANT
 				&& (failure.kind() == Kind.SERVICE_BUSY || this.refusals.runsAlone(attempt, scope));
 		if (mayPause) {
 			attempt.circuit()

@@ -209,7 +209,7 @@ public final class Settler implements AttemptResultListener {
 	public void notReached(Attempt attempt) {
 		this.applier.applyResult(attempt, () -> {
 			Delivery delivery = attempt.delivery();
-			delivery.failedAttempts().excludeLastAttempt();
+			this.failureHandler.notReached(attempt);
 			if (delivery.move(DeliveryState.DECIDING, DeliveryState.QUEUED)) {
 				Objects.requireNonNull(delivery.queue()).resubmit(delivery);
 			}

@@ -21,6 +21,7 @@ import io.queuestarter.internal.engine.delivery.RecordHolder;
 import io.queuestarter.internal.engine.delivery.StartRequest;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
+import io.queuestarter.internal.engine.dispatch.TaskQueue;
 import io.queuestarter.internal.engine.outage.OutagePause;
 
 /**
@@ -164,8 +165,8 @@ public final class OutageRecords implements RecordHolder {
 	}
 
 	/**
-	 * A record of a paused partition cannot serve as the trial, so the next record
-	 * follows it.
+	 * A record of a paused partition cannot serve as the trial, and neither can one that
+	 * has failed in a batch behind another of its key. So the next record follows it.
 	 */
 	private void dispatchTrial(@Nullable Delivery chosen, OutagePause pause, TrialOrder records) {
 		Delivery next = chosen;
@@ -176,7 +177,8 @@ public final class OutageRecords implements RecordHolder {
 
 	private boolean dispatchAsTrial(Delivery delivery, OutagePause pause) {
 		this.trials.put(delivery, pause);
-		return this.dispatch.queue(delivery);
+		TaskQueue<Delivery> queue = delivery.queue();
+		return this.dispatch.queue(delivery) && (queue == null || !queue.isFollower(delivery));
 	}
 
 	/**

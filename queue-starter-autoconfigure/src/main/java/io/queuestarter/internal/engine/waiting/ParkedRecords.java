@@ -149,7 +149,7 @@ public final class ParkedRecords {
 
 	/**
 	 * Queues a parked record. A record without an attempt goes back to the queue of its
-	 * partition.
+	 * partition, and so does one that rejoins batches.
 	 * @param delivery the record; nothing happens if it is no longer parked
 	 * @return {@code false} if its partition is paused, so that the record is queued but
 	 * cannot start yet
@@ -159,12 +159,12 @@ public final class ParkedRecords {
 		boolean isFirst = delivery.attempt() == null;
 		boolean isPaused = partitionQueue != null && partitionQueue.isPaused();
 		if (delivery.move(DeliveryState.WAITING, DeliveryState.QUEUED)) {
-			// In the task queue of its partition, a retry would join a batch. So if an
+			// In the task queue of its partition, any retry would join a batch. So if an
 			// operator has paused its source partition, StartCheck parks it instead.
-			boolean usesPartitionQueue = isFirst || (isPaused && !isPaused(delivery.source()));
-			TaskQueue<Delivery> queue = (partitionQueue != null && usesPartitionQueue) ? partitionQueue
-					: this.retryQueue;
-			delivery.requeue(queue);
+			boolean usesPartitionQueue = delivery.rejoinsBatches(this.time.nanoTime()) || isFirst
+					|| (isPaused && !isPaused(delivery.source()));
+			TaskQueue<Delivery> queue = usesPartitionQueue ? delivery.queue() : null;
+			delivery.requeue((queue != null) ? queue : this.retryQueue);
 		}
 		return !isPaused && !isPaused(delivery.source());
 	}

@@ -40,7 +40,7 @@ import io.queuestarter.internal.engine.outage.OutagePause;
 public final class ScopeLimits implements RecordHolder {
 
 	/**
-	 * After so many refusals in a row, a scope runs only one record a second, as a trial.
+	 * After so many refusals in a row, a scope makes only one call a second, as a trial.
 	 */
 	public static final int MAX_CONSECUTIVE_REFUSALS = 50;
 
@@ -138,7 +138,7 @@ public final class ScopeLimits implements RecordHolder {
 	}
 
 	private Limit create(ScopeId scope, long nowNanos) {
-		Limit limit = new Limit(scope, nowNanos);
+		Limit limit = new Limit(scope, this.dispatcher.batchSize(), nowNanos);
 		// A new slot group must count the records that are running already. For a whole
 		// tenant, the dispatcher counts them.
 		if (scope.wholeTenant() == null) {
@@ -289,6 +289,8 @@ public final class ScopeLimits implements RecordHolder {
 
 		private final ScopeId scope;
 
+		private final int batchSize;
+
 		private final RefusalLimit refusalLimit;
 
 		private final SlotGroup group = new SlotGroup(WaitReason.TENANT);
@@ -309,10 +311,11 @@ public final class ScopeLimits implements RecordHolder {
 		/** The end of a delay in which the scope has no slot, or null. */
 		private @Nullable Long heldUntilNanos;
 
-		Limit(ScopeId scope, long nowNanos) {
+		Limit(ScopeId scope, int batchSize, long nowNanos) {
 			this.scope = scope;
+			this.batchSize = batchSize;
 			this.lastSuspectNanos = nowNanos - OutagePause.TRIAL_INTERVAL_NANOS;
-			this.refusalLimit = new RefusalLimit(Integer.MAX_VALUE, nowNanos);
+			this.refusalLimit = new RefusalLimit(Integer.MAX_VALUE, batchSize, nowNanos);
 		}
 
 		void succeeded() {
@@ -327,7 +330,7 @@ public final class ScopeLimits implements RecordHolder {
 
 		int slots() {
 			return (this.awaitsTrial || this.heldUntilNanos != null) ? 0
-					: (this.consecutiveRefusals == MAX_CONSECUTIVE_REFUSALS) ? 1 : this.refusalLimit.tasks();
+					: (this.consecutiveRefusals == MAX_CONSECUTIVE_REFUSALS) ? this.batchSize : this.refusalLimit.tasks();
 		}
 
 	}

@@ -14,6 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.attempt.SharedCall;
 import io.queuestarter.internal.engine.settle.ManualLane.Copy;
 import io.queuestarter.internal.engine.settle.ManualLane.Option;
 
@@ -85,7 +86,7 @@ class HangingServiceTests {
 				case "released" -> delivery.release();
 				case "moved" -> this.lane.settler.interventions().moveAside(delivery, this.lane.routes.side(delivery));
 				default -> attempt.enterBatch(() -> {
-				}, true);
+				}, new SharedCall());
 			}
 		}
 		this.lane.timeOut();

@@ -252,7 +252,7 @@ final class ManualLane implements CopyWriter {
 		attempt.attachScope(new ObservingScope((outcome) -> this.observed.put(attempt, outcome)));
 		// Entered as a batch, so that a cancellation does not interrupt the test.
 		attempt.enterBatch(() -> {
-		}, false);
+		}, null);
 		if (!has(Option.STUCK_HANDLERS)) {
 			attempt.leaveBatch();
 		}

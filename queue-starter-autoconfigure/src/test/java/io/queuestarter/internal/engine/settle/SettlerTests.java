@@ -40,6 +40,7 @@ import io.queuestarter.internal.engine.copies.Failure;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.attempt.SharedCall;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.Progress;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
@@ -943,7 +944,7 @@ class SettlerTests {
 		this.handler = (attempt) -> {
 			if (this.attempts.size() == 1) {
 				attempt.enterBatch(() -> {
-				}, true);
+				}, new SharedCall());
 				attempt.expectAsyncResult();
 			}
 		};

@@ -73,7 +73,7 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	private volatile boolean called;
 
 	/** Volatile; set by the worker before the handler runs. */
-	private volatile boolean inSharedCall;
+	private volatile @Nullable SharedCall sharedCall;
 
 	/** Volatile; set by the worker before the handler runs. */
 	private volatile @Nullable OpenSends sends;
@@ -308,10 +308,10 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	 * The calling thread starts the handler for a batch. A timeout of this attempt alone
 	 * does not interrupt the thread.
 	 * @param cancellation runs when the attempt is cancelled
-	 * @param hasOtherRecords whether the batch has more than one record
+	 * @param shared the call, or {@code null} if the batch has no other record
 	 */
-	public void enterBatch(Runnable cancellation, boolean hasOtherRecords) {
-		this.inSharedCall = hasOtherRecords;
+	public void enterBatch(Runnable cancellation, @Nullable SharedCall shared) {
+		this.sharedCall = shared;
 		enteredBatch();
 		onCancel(cancellation);
 		this.resultListener.entered(this);
@@ -328,7 +328,12 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	 * nothing about this record.
 	 */
 	public boolean isInSharedCall() {
-		return this.inSharedCall;
+		return this.sharedCall != null;
+	}
+
+	/** Null unless the handler was called with several records. */
+	public @Nullable SharedCall sharedCall() {
+		return this.sharedCall;
 	}
 
 	/** Cancels the attempt, because its record was released unsettled. */

@@ -78,7 +78,7 @@ public final class ConcurrencyLimit {
 		this.detector = new OverloadDetector(this.successes, this.maxLimit);
 		this.adaptiveLimit = isAdaptive ? new AdaptiveLimit(this.maxLimit) : null;
 		this.targetLimit = new RefusalLimit((this.adaptiveLimit != null) ? this.adaptiveLimit.limit() : this.maxLimit,
-				nowNanos);
+				isAdaptive ? 1 : dispatcher.batchSize(), nowNanos);
 		this.limit = this.targetLimit.tasks();
 		this.isAtMax = !isAdaptive;
 		this.idleUntilNanos = nowNanos;

@@ -6,7 +6,8 @@ import java.util.concurrent.TimeUnit;
  * A limit of tasks in flight that falls when a busy service refuses tasks, and rises
  * slowly with successes. With 100 tasks in flight, a refusal lowers it to 70. After 70
  * successes it is 71. Each lane has such a limit, and so has each tenant or circuit key
- * that is refused. <em>Not thread-safe.</em>
+ * that is refused. With batches, it falls and rises by whole batches, and always allows
+ * one. <em>Not thread-safe.</em>
  */
 public final class RefusalLimit {
 
@@ -24,13 +25,16 @@ public final class RefusalLimit {
 	 */
 	private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+	private final int batchSize;
+
 	private int tasks;
 
 	private int successes;
 
 	private long loweredNanos;
 
-	public RefusalLimit(int tasks, long nowNanos) {
+	public RefusalLimit(int tasks, int batchSize, long nowNanos) {
+		this.batchSize = batchSize;
 		this.tasks = tasks;
 		this.loweredNanos = nowNanos - WINDOW_NANOS;
 	}
@@ -55,15 +59,19 @@ public final class RefusalLimit {
 	 */
 	public boolean refused(boolean isByResource, int limit, int inFlight, long nowNanos) {
 		if (isByResource) {
-			set(limit - 1);
+			lower(limit - 1);
 			return true;
 		}
 		if (nowNanos - this.loweredNanos < WINDOW_NANOS) {
 			return false;
 		}
 		this.loweredNanos = nowNanos;
-		set((int) (Math.min(limit, Math.max(MIN_ASSUMED_IN_FLIGHT, inFlight)) * DECREASE_FACTOR));
+		lower((int) (Math.min(limit, Math.max(MIN_ASSUMED_IN_FLIGHT, inFlight)) * DECREASE_FACTOR));
 		return true;
+	}
+
+	private void lower(int newTasks) {
+		set(Math.min(this.tasks, Math.max(1, newTasks / this.batchSize) * this.batchSize));
 	}
 
 	/** Keeps the limit from rising while tasks are still refused. */
@@ -73,7 +81,7 @@ public final class RefusalLimit {
 
 	public void succeeded(int maxLimit) {
 		if (this.tasks < maxLimit && ++this.successes >= this.tasks) {
-			set(this.tasks + 1);
+			set(this.tasks + Math.min(this.batchSize, maxLimit - this.tasks));
 		}
 	}
 
