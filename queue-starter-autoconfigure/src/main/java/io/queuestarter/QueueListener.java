@@ -153,8 +153,8 @@ public @interface QueueListener {
 	/**
 	 * Maximum batch size of a method with a {@code List} parameter. Property:
 	 * {@code batch.size}.
-	 * @return a number from 1 to {@link #maxInFlight()}, by default 100, or
-	 * {@link #maxInFlight()} if that is lower
+	 * @return a number from 1, and up to {@link #maxInFlight()} if that is set; by
+	 * default 100, or {@link #maxInFlight()} if that is lower
 	 */
 	String batchSize() default "";
 

@@ -139,7 +139,8 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * @param mode Thread type of handlers. By default, virtual threads.
 	 * @param maxInFlight Maximum number of records processed at the same time, over all
 	 * partitions of this instance. With '@Transactional' or an inbox, the default is
-	 * below the size of the connection pool.
+	 * below the size of the connection pool. With batches, it is at least twice
+	 * 'batch.size'.
 	 * @param maxLeaked Maximum number of stuck handlers whose slot is released. Defaults
 	 * to a quarter of 'max-in-flight'.
 	 * @param grace Time that a cancelled handler has to return. After that, its slot is
@@ -217,8 +218,8 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	/**
 	 * Batches for handlers that take a list.
 	 *
-	 * @param size Maximum number of records per batch, up to 'max-in-flight'. Defaults to
-	 * 100, or to 'max-in-flight' if that is lower.
+	 * @param size Maximum number of records per batch, up to 'max-in-flight' if that is
+	 * set. Defaults to 100, or to 'max-in-flight' if that is lower.
 	 * @param linger Maximum time that an incomplete batch waits for more records.
 	 */
 	public record Batch(@Setting(min = "1", attribute = "batchSize") Integer size,
@@ -232,7 +233,8 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 *
 	 * @param maxRecords Maximum number of records waiting for a thread, over all
 	 * partitions. With the ordering 'latest', or tenants in an ordered queue, it defaults
-	 * to 100000, or what fits into the heap.
+	 * to 100000, or what fits into the heap. With batches, the default is at least four
+	 * times 'batch.size'.
 	 * @param maxSize Maximum size of the records polled but not settled, over all
 	 * partitions. With the ordering 'latest', it defaults to 100MB.
 	 * @param partition Limits of a single partition.

@@ -573,10 +573,26 @@ class QueueConfigurationTests {
 				.extracting(QueueProperties::batch)
 				.isEqualTo(new QueueProperties.Batch(8, Duration.ofMillis(10))));
 		this.runner.withBean(Batch.class)
-			.withPropertyValues("kafka-queue.listeners.batch.batch.size=251")
+			.withPropertyValues("kafka-queue.listeners.batch.batch.size=251",
+					"kafka-queue.defaults.dispatch.max-in-flight=250")
 			.run((context) -> refused(context.getStartupFailure())
 				.hasMessageContaining("batch.size is 251, set by kafka-queue.listeners.batch.batch.size")
 				.hasMessageContaining("at most dispatch.max-in-flight, 250"));
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "100, 250, 1000", "500, 1000, 2000", "5000, 10000, 20000", "100000, 100000, 200000" })
+	void defaultsLeaveRoomForLargeBatches(int size, int slots, int records) {
+		QueueSettings queue = Settings
+			.of(Map.of("batch.size", size, "lanes.header", "lane", "lanes.named.test.values", "test"), true);
+		QueueSettings lane = queue.lanes().served().get("test");
+
+		assertThat(List.of(queue.properties(), lane.properties())).allSatisfy((values) -> {
+			assertThat(values.batch().size()).isEqualTo(size);
+			assertThat(values.dispatch().maxInFlight()).isEqualTo(slots);
+			assertThat(values.buffer().maxRecords()).isEqualTo(records);
+		});
+		assertThat(queue.isSetFor("default", "dispatch.max-in-flight")).isFalse();
 	}
 
 	@Test

@@ -73,6 +73,16 @@ public record QueueSettingsResolver(KafkaQueueProperties properties, Environment
 
 	private static final DataSize BYTES_WITH_LATEST = DataSize.ofMegabytes(100);
 
+	private static final int MAX_SLOTS = QueueSettings.Adopted.MAX_SLOTS;
+
+	private static final int BATCHES_IN_FLIGHT = 2;
+
+	/**
+	 * A partition gets half of the buffer, and is read again when half of that is left,
+	 * which must still fill a batch.
+	 */
+	private static final int BATCHES_IN_BUFFER = 4;
+
 	private static final String TOPIC = "[a-zA-Z0-9._-]+";
 
 	private static final Pattern INBOX_HEADER = Pattern.compile("(?i)header\\s*[:=](.*)");
@@ -153,7 +163,7 @@ public record QueueSettingsResolver(KafkaQueueProperties properties, Environment
 		normalizeReportTopic(lookup);
 		String rateOwner = RateSettings.resolve(lookup, definition.id());
 		deriveSlots(lookup, definition);
-		deriveBuffers(lookup);
+		deriveBuffers(lookup, definition);
 		lookup.derive("lanes.on-foreign", LaneResolver.defaultForForeign(lookup));
 		QueueProperties values = lookup.resolve(omitted(lookup, definition));
 		String deadLetterTopic = values.dlq().topic();
@@ -312,6 +322,7 @@ public record QueueSettingsResolver(KafkaQueueProperties properties, Environment
 			lookup.lowerDefault(key, LetterQueueSettings.slots(connections), Origin.LETTERS);
 		}
 		lookup.lowerDefault(key, ConnectionPool.handlerShareOf(connections), Origin.POOL);
+		raiseForBatches(lookup, definition, key, BATCHES_IN_FLIGHT);
 		int slots = lookup.get(key, Integer.class);
 		if (slots > connections) {
 			LOGGER.warn(
@@ -329,11 +340,18 @@ public record QueueSettingsResolver(KafkaQueueProperties properties, Environment
 		}
 	}
 
+	/** Raises a default, so that it has room for some batches of a size that is set. */
+	private static void raiseForBatches(SettingLookup lookup, QueueDefinition definition, String key, int batches) {
+		if (definition.takesBatch() && definition.adopted() == null && lookup.find("batch.size") instanceof Integer size) {
+			lookup.raiseDefault(key, Math.min(size, MAX_SLOTS / BATCHES_IN_FLIGHT) * batches, Origin.BATCHES);
+		}
+	}
+
 	/**
 	 * Derives the buffer limits of one partition, by default half of those of the queue.
 	 * The ledger's capacity is unlimited unless it is set.
 	 */
-	private static void deriveBuffers(SettingLookup lookup) {
+	private static void deriveBuffers(SettingLookup lookup, QueueDefinition definition) {
 		lookup.derive("ledger.capacity", Integer.MAX_VALUE);
 		// No record of a slow tenant can move aside, so only the window and the bytes
 		// limit what is read behind them.
@@ -341,9 +359,11 @@ public record QueueSettingsResolver(KafkaQueueProperties properties, Environment
 		boolean hasOrderedTenants = ordering != Ordering.UNORDERED && !lookup.isOfLane()
 				&& lookup.queueHas(TENANT_HEADER);
 		// Only a record that has been read can supersede another.
-		int records = (hasOrderedTenants || ordering == Ordering.LATEST)
-				? lookup.derive("buffer.max-records", RECORDS_READ_FAR_AHEAD)
-				: lookup.get("buffer.max-records", Integer.class);
+		if (hasOrderedTenants || ordering == Ordering.LATEST) {
+			lookup.derive("buffer.max-records", RECORDS_READ_FAR_AHEAD);
+		}
+		raiseForBatches(lookup, definition, "buffer.max-records", BATCHES_IN_BUFFER);
+		int records = lookup.get("buffer.max-records", Integer.class);
 		String key = "buffer.partition.max-records";
 		int partitionRecords = lookup.derive(key, Math.max(1, records / 2));
 		lookup.require(partitionRecords >= 1 && partitionRecords <= records, key, "between 1 and " + records);

@@ -136,6 +136,13 @@ final class SettingLookup {
 		}
 	}
 
+	/** Like {@link #lowerDefault}, but raises the number to a minimum. */
+	void raiseDefault(String key, int minimum, String source) {
+		if (get(key, Integer.class) < minimum && isBuiltIn(key)) {
+			setEffectiveValue(key, recordOrigin(key, minimum, source));
+		}
+	}
+
 	/** Whether a key that was looked up has its built-in default. */
 	boolean isBuiltIn(String key) {
 		return Origin.BUILT_IN.equals(Objects.requireNonNull(this.origins.get(key)).source());

@@ -245,7 +245,10 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 		/** Source of a default that was lowered for a dead-letter listener. */
 		public static final String LETTERS = "default for dead-letter listeners";
 
-		private static final Set<String> DEFAULTS = Set.of(BUILT_IN, POOL, LETTERS);
+		/** Source of a default that was raised to have room for large batches. */
+		public static final String BATCHES = "default for this batch size";
+
+		private static final Set<String> DEFAULTS = Set.of(BUILT_IN, POOL, LETTERS, BATCHES);
 
 	}
 
