@@ -147,11 +147,24 @@ class BulkTests {
 		assertThat(this.requests).containsExactly(SIZE, SIZE - 2);
 	}
 
+	@Test
+	void supersededRecordsDoNotHoldTheirBulk() {
+		start("latest", "busy", (bulk) -> this.requests.size() == 1);
+		this.world.send(SIZE, (trip, number) -> trip.key = "document" + number);
+		this.world.runUntil(MINUTE, () -> !this.requests.isEmpty());
+
+		this.world.send(2, (trip, number) -> trip.key = "document" + 50 * number);
+		this.world.finish(10_000);
+
+		assertThat(this.stored).hasSize(SIZE);
+		assertThat(this.requests).hasSizeLessThanOrEqualTo(3);
+	}
+
 	private void start(String feature, String answer, Predicate<List<Trip>> fails) {
 		Setup setup = new Setup().withBatches(SIZE);
 		this.world = (switch (feature) {
 			case "keys" -> setup.with("ordering", "key");
-			case "partition" -> setup.with("ordering", "partition");
+			case "partition", "latest" -> setup.with("ordering", feature);
 			case "tenants" -> setup.with("dispatch.tenant-header", "tenant");
 			case "circuit keys" -> setup.with("circuit-breaker.key-header", "tenant");
 			case "lanes" -> setup.withLanes();
