@@ -102,6 +102,9 @@ public final class QueueSimulator implements AutoCloseable {
 
 	private final Map<String, SimulatedConsumer> consumers = new HashMap<>();
 
+	/** The number of records that wait for their batch to fill, and are not yet polled. */
+	private final Map<SimulatedConsumer, Integer> lingering = new HashMap<>();
+
 	/** The end offsets of removed queues, so that no two records get the same offset. */
 	private final Map<TopicPartition, Long> usedOffsets = new LinkedHashMap<>();
 
@@ -189,7 +192,9 @@ public final class QueueSimulator implements AutoCloseable {
 	}
 
 	/**
-	 * Gives a record to a queue, which processes it at once.
+	 * Gives a record to a queue, which processes it at once. If its handler takes
+	 * batches, the record waits until its batch is full, or until the test calls
+	 * {@link #advance} or an {@code await} method.
 	 * @param queue id of the queue
 	 * @param payload text, bytes, or an object to send as JSON
 	 * @return the record
@@ -229,6 +234,9 @@ public final class QueueSimulator implements AutoCloseable {
 
 	private TestRecord send(SimulatedConsumer target, ProducerRecord<byte[], byte[]> record) {
 		long offset = target.send(record);
+		if (this.lingering.merge(target, 1, Integer::sum) >= target.batchSize()) {
+			this.lingering.remove(target);
+		}
 		runUntilIdle();
 		return new TestRecord(this.testBed, target.firstPartition(), offset);
 	}
@@ -269,14 +277,21 @@ public final class QueueSimulator implements AutoCloseable {
 	 * @param duration how far to move it
 	 */
 	public void advance(Duration duration) {
+		this.lingering.clear();
 		runUntilIdle();
 		Duration left = duration;
 		while (left.compareTo(Duration.ZERO) > 0) {
 			Duration step = (left.compareTo(STEP) < 0) ? left : STEP;
-			this.clock.advance(step);
+			pass(step);
 			left = left.minus(step);
 			runUntilIdle();
 		}
+	}
+
+	/** A handler may have sent records, which wait for their batch no longer. */
+	private void pass(Duration step) {
+		this.clock.advance(step);
+		this.lingering.clear();
 	}
 
 	/**
@@ -285,7 +300,10 @@ public final class QueueSimulator implements AutoCloseable {
 	 */
 	private boolean runUntilIdle() {
 		for (int round = 0; round < MAX_ROUNDS; round++) {
-			this.consumers.values().forEach(SimulatedConsumer::poll);
+			this.consumers.values()
+				.stream()
+				.filter((consumer) -> !this.lingering.containsKey(consumer))
+				.forEach(SimulatedConsumer::poll);
 			if (!runDueWork()) {
 				return round > 0;
 			}
@@ -324,6 +342,7 @@ public final class QueueSimulator implements AutoCloseable {
 	 */
 	private void advanceUntil(BooleanSupplier condition) {
 		if (!condition.getAsBoolean()) {
+			this.lingering.clear();
 			runUntilIdle();
 		}
 		Instant end = now().plus(MAX_WAIT);
@@ -333,7 +352,7 @@ public final class QueueSimulator implements AutoCloseable {
 		while (!condition.getAsBoolean() && now().isBefore(end)) {
 			boolean isLong = now().isAfter(idleSince.plus(LONG_WAIT)) && now().plus(LONG_STEP).isBefore(nextDue)
 					&& now().plus(LONG_STEP).isBefore(end);
-			this.clock.advance(isLong ? LONG_STEP : STEP);
+			pass(isLong ? LONG_STEP : STEP);
 			boolean isDue = !now().isBefore(nextDue);
 			boolean isIdlePoll = !isDue && !now().isBefore(nextPoll);
 			if (isDue || isIdlePoll || runDueWork()) {

@@ -19,6 +19,7 @@ import io.queuestarter.internal.engine.consumer.host.OffsetReset;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.QueueEvents;
 import io.queuestarter.internal.engine.reread.Readers;
+import io.queuestarter.setting.QueueProperties;
 
 /**
  * Replaces the broker and the listener container for one queue of a
@@ -41,10 +42,14 @@ final class SimulatedConsumer {
 	/** Other queues ignore the timestamp of a sent record, and tests may rely on that. */
 	private final boolean keepsTimestamps;
 
+	private final int batchSize;
+
 	/** Partitions start at their entry in {@code firstOffsets}, or at 0. */
 	SimulatedConsumer(Queue queue, TimeSource clock, Map<TopicPartition, Long> firstOffsets) {
 		this.clock = clock;
 		this.keepsTimestamps = queue.hasMaxAge();
+		QueueProperties.Batch batch = queue.settings().properties().batch();
+		this.batchSize = (batch != null) ? batch.size() : 1;
 		this.partitions = queue.topics().subscription().stream().map((topic) -> new TopicPartition(topic, 0)).toList();
 		this.log = new SimulatedLog(this.partitions, firstOffsets);
 		MockConsumer<byte[], byte[]> member = this.log.newConsumer();
@@ -77,6 +82,10 @@ final class SimulatedConsumer {
 
 	Map<TopicPartition, Long> endOffsets() {
 		return this.log.endsOf(this.partitions);
+	}
+
+	int batchSize() {
+		return this.batchSize;
 	}
 
 	TopicPartition firstPartition() {

@@ -85,6 +85,7 @@ class OrderedSimulatorTests {
 
 	private void batchesRun(QueueSimulator queues) {
 		queues.send("batches", "a", "one");
+		queues.advance(Duration.ZERO);
 		TestRecord rejected = queues.send("batches", "a", "rejected");
 		queues.send("batches", "a", "two");
 
