@@ -60,11 +60,10 @@ class OrderedSettingsTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "inbox=record, 'inbox is record, set by kafka-queue.defaults.inbox, but ordering is latest'",
-			"max-age=1h, 'set by kafka-queue.defaults.max-age, but ordering is latest'" })
-	void latestRefusesSettingsThatMayDropTheNewestRecord(String setting, String message) {
+	@CsvSource({ "inbox=record", "max-age=1h" })
+	void latestRefusesSettingsThatMayDropTheNewestRecord(String setting) {
 		this.runner.withPropertyValues(OWN + "ordering=latest", "kafka-queue.defaults." + setting)
-			.run((context) -> assertThat(context).getFailure().rootCause().hasMessageContaining(message));
+			.run((context) -> assertThat(context).getFailure().hasMessageContainingAll("set by kafka-queue.defaults." + setting.split("=")[0], "but ordering is latest"));
 	}
 
 	private static QueueSettings settings(ApplicationContext context) {

@@ -483,7 +483,7 @@ class QueueConfigurationTests {
 		this.runner.withBean(Ordered.class)
 			.run((context) -> refused(context.getStartupFailure())
 				.hasMessageContaining("'ordering' of @QueueListener on Ordered.handle is 'keys'")
-				.hasMessageContaining("unordered, key or partition"));
+				.hasMessageContaining("unordered, key, partition or latest"));
 		this.billing.withPropertyValues("kafka-queue.defaults.ordering=keys")
 			.run((context) -> assertThat(context).hasFailed()
 				.getFailure()

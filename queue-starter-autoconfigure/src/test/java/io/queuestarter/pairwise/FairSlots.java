@@ -102,8 +102,9 @@ final class FairSlots {
 				&& Objects.equals(one.zone, other.zone);
 	}
 
+	/** A merged letter uses the share of retries, also if it was too old to start. */
 	private static boolean isNew(Trip trip) {
-		return trip.starts.isEmpty();
+		return trip.starts.isEmpty() && !trip.isMerged;
 	}
 
 }

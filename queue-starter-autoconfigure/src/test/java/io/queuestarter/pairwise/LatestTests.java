@@ -57,6 +57,22 @@ class LatestTests {
 	}
 
 	@ParameterizedTest
+	@Tag("slow")
+	@Cases(value = "150000, 250", variants = "2000, 7")
+	void backlogIsReadFirstWhileThatSavesCalls(int keys, int slotsAfterTwoSeconds) {
+		start(this.setup.with("buffer.max-records", 1_000_000));
+		this.world.isWatched = false;
+		this.world.step = 400;
+		this.world.send(150_000, (trip, number) -> slow(trip, "k" + number % keys));
+
+		this.world.run(800);
+		assertThat(this.world.instances.getFirst().queue.figures().inFlight()).isEqualTo(7);
+		this.world.run(2_400);
+
+		assertThat(this.world.instances.getFirst().queue.figures().inFlight()).isEqualTo(slotsAfterTwoSeconds);
+	}
+
+	@ParameterizedTest
 	@ValueSource(booleans = { false, true })
 	void busyKeyIsAtMostTwoCallsBehind(boolean hasBatches) {
 		start(hasBatches ? this.setup.with("batch.size", 10).with("batch.linger", "0s") : this.setup);
@@ -109,6 +125,22 @@ class LatestTests {
 		RecordOutcome outcome = this.world.instances.getFirst().outcomeOf(bad);
 		assertThat(outcome.kind()).isEqualTo(RecordOutcome.Kind.SUPERSEDED);
 		assertThat(outcome.mayHaveRun()).isTrue();
+		finish();
+	}
+
+	@Test
+	@Tag("slow")
+	void correctionsOfThousandsOfKeysAreReadBeyondTheWindow() {
+		start(this.setup);
+		this.world.isWatched = false;
+		this.world.send(30_000, (trip, number) -> {
+			trip.key = "k" + number;
+			trip.isPoison = number % 20 == 0;
+		});
+		this.world.run(2_000);
+
+		this.world.send(1_500, (trip, number) -> trip.key = "k" + 20 * number);
+
 		finish();
 	}
 
@@ -226,7 +258,7 @@ class LatestTests {
 		this.world.isWatched = false;
 		Random random = new Random(1);
 		this.world.send(60_000, (trip, number) -> slow(trip, "k" + random.nextInt(20_000)));
-		this.world.run(3_000);
+		this.world.run(1_500);
 		Instance owner = this.world.instances.stream().filter((each) -> each.sourcePartitions() > 0).findAny().get();
 		assertThat(owner.queue.partitions()).anyMatch((view) -> view.commit().truncated());
 

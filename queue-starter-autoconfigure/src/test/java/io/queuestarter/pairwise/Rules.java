@@ -414,7 +414,7 @@ final class Rules {
 		this.running.removeIf(Handler.Run::hasFreedItsSlot);
 		for (Instance instance : this.world.instances) {
 			require(instance.queue.failure() == null, "The queue failed: %s", instance.queue.failure());
-			// concepts/order.md, "Only the newest": a commit may leave superseded records
+			// concepts/order.md, "Only the newest": a commit may leave finished records
 			// out.
 			instance.queue.partitions()
 				.forEach((view) -> require(!view.commit().truncated() || this.superseding.applies(),

@@ -5,14 +5,12 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.Queue;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
@@ -77,10 +75,12 @@ final class KeyOrdering<T> {
 			return List.of();
 		}
 		List<T> claimed = new ArrayList<>();
-		Set<KeyState<T>> seen = new HashSet<>();
 		for (T task : tasks) {
 			KeyState<T> keyState = isSupersedable(task) ? this.keyStates.get(this.order.keyOf(task)) : null;
-			if (keyState != null && peek(keyState.followers) != null && seen.add(keyState)) {
+			Follower<T> last = (keyState != null && keyState.followers != null) ? keyState.followers.peekLast() : null;
+			// The last follower stands for all that were submitted with it.
+			if (keyState != null && last != null
+					&& (last.task() == task || keyState.task == task || keyState.companion(task) != null)) {
 				claimSuperseded(keyState, rule, claimed);
 			}
 		}
@@ -396,9 +396,12 @@ final class KeyOrdering<T> {
 		return tasks.size() - left;
 	}
 
-	/** Whether a task with this one's key has finished before its turn. */
+	/**
+	 * Whether a task with this one's key has finished before its turn, or may be superseded
+	 * at any time.
+	 */
 	boolean hasFinishedFollower(T task) {
-		return followersOf(task).stream().anyMatch((follower) -> this.order.wouldRepeat(follower.task()));
+		return isSupersedable(task) || followersOf(task).stream().anyMatch((follower) -> this.order.wouldRepeat(follower.task()));
 	}
 
 	private ArrayDeque<Follower<T>> followersOf(T task) {

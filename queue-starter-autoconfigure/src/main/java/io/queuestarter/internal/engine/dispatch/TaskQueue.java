@@ -163,7 +163,7 @@ public final class TaskQueue<T> {
 	}
 
 	/**
-	 * Whether a task with the key of this one has finished while it waited for that key.
+	 * Whether a task with the key of this one has finished while it waited for that key, or may be superseded there.
 	 */
 	public boolean hasFinishedFollower(T task) {
 		return this.dispatcher.read(this.dispatcher.keyOrdering, (keys) -> keys.hasFinishedFollower(task), false);
@@ -196,6 +196,11 @@ public final class TaskQueue<T> {
 	 */
 	public int buffered() {
 		return this.dispatcher.locked(() -> this.dispatcher.waitingTasks.sizeBelowLimit(this));
+	}
+
+	/** Number of waiting tasks at which the consumer stops adding more. */
+	public int capacity() {
+		return 2 * Math.max(0, this.lowMark);
 	}
 
 	/** Whether later tasks supersede those of their key that wait. */

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.settle.Outcomes;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.Variant;
@@ -51,6 +52,19 @@ class OrderedPushTests {
 
 			assertThat(app.queue("accounts").outcomes().timedOutCount()).isPositive();
 			assertThat(service.bodies("/accounts")).startsWith("1", "1").endsWith("2");
+		}
+	}
+
+	@Test
+	void serviceGetsOnlyTheNewestRecordOfAKey() {
+		try (HttpService service = new HttpService().answering(HttpService.status(204));
+				QueueApp app = app(service).with(PREFIX + "ordering", "latest").start()) {
+			QueueApp.eventually().until(() -> Broker.committedOffset(this.topic, this.topic, 0) == 2);
+
+			assertThat(service.bodies("/accounts")).containsExactly("2");
+			assertThat(app.queue("accounts").outcomes())
+				.extracting(Outcomes::acknowledgedCount, Outcomes::supersededCount)
+				.containsExactly(1L, 1L);
 		}
 	}
 

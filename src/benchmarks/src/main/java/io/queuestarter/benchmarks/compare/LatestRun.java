@@ -102,7 +102,7 @@ public final class LatestRun {
 					.toList());
 	}
 
-	/** For each change, the calls that write an older version after its send. */
+	/** For each change, the calls that write an older version after the broker has stored it. */
 	private int[] busyKey(String topic) throws Exception {
 		Index index = new Index(BUSY_CHANGES, 1);
 		long[] sent = new long[BUSY_CHANGES + 1];
@@ -114,9 +114,10 @@ public final class LatestRun {
 			long start = System.nanoTime();
 			for (int version = 1; version <= BUSY_CHANGES; version++) {
 				LockSupport.parkNanos(start + TimeUnit.MILLISECONDS.toNanos(version) - System.nanoTime());
-				sent[version] = System.nanoTime();
-				producer.send(change(topic, 0, version));
+				int number = version;
+				producer.send(change(topic, 0, version), (stored, error) -> sent[number] = System.nanoTime());
 			}
+			producer.flush();
 			index.awaitNewest();
 		}
 		return IntStream.rangeClosed(1, BUSY_CHANGES)

@@ -55,16 +55,9 @@ public record PartitionTasks(List<TaskQueue<Delivery>> own, List<TaskQueue<Deliv
 		return this.own.getFirst().supersedes();
 	}
 
-	/** Number of records that wait for a slot, and that newer ones may supersede. */
-	int supersedable() {
-		if (!supersede()) {
-			return 0;
-		}
-		int sum = 0;
-		for (TaskQueue<Delivery> queue : this.own) {
-			sum += queue.buffered();
-		}
-		return sum;
+	/** Number of unsettled records for which the commit need not keep space. */
+	int beyondWindow() {
+		return supersede() ? this.own.getFirst().capacity() : 0;
 	}
 
 	private int fewest(ToIntFunction<TaskQueue<Delivery>> count) {

@@ -26,15 +26,13 @@ public record RangeWindow(PartitionRange range) {
 	private static final int NARROW = 500;
 
 	/**
-	 * Number of unsettled records that may each need an entry in the commit metadata.
-	 * With {@code ordering = "latest"}, those that wait for a slot need none, so that
-	 * memory limits how far the queue reads. The settled offsets among them are of
-	 * superseded records, and if a commit leaves them out, the next owner supersedes them
-	 * again.
+	 * Number of unsettled records that may each need an entry in the commit metadata. With
+	 * {@code ordering = "latest"}, as many as fit into the buffer need none, so that their
+	 * successors are read (ADR 22).
 	 */
 	static int neededEntries(PartitionRange range) {
 		return Math.max(0,
-				range.outstandingInLedger() - Math.max(range.dropped().savedEntries(), range.queues().supersedable()));
+				range.outstandingInLedger() - Math.max(range.dropped().savedEntries(), range.queues().beyondWindow()));
 	}
 
 	/**

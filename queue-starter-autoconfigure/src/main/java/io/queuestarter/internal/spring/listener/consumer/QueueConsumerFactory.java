@@ -174,7 +174,7 @@ public final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[
 			properties.putIfAbsent(ConsumerConfig.ISOLATION_LEVEL_CONFIG, this.isolationLevel);
 		}
 		this.queue.setIsolation(isolationOf(settings));
-		FetchSizes.setDefaults(settings, this.queue.settings().limits().bytes(),
+		FetchSizes.setDefaults(settings, this.queue.settings().properties().ordering(), this.queue.settings().limits().bytes(),
 				this.queue.lanes().heapShare().fetch());
 		slowHeartbeatThread(settings);
 		String zone = this.queue.settings().properties().zone().own();
