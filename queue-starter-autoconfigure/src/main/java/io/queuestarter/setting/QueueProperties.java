@@ -29,7 +29,8 @@ import io.queuestarter.internal.base.setting.TooLarge;
  * 'header:' followed by the name of a header. Handlers then run in a transaction. With
  * 'none', duplicates run again.
  * @param ordering Processing order of records. By default, records are processed
- * concurrently, in no particular order. With 'latest', only the newest waiting record of a key runs.
+ * concurrently, in no particular order. With 'latest', only the newest waiting record of
+ * a key runs.
  * @param dispatch Threads and concurrency of handlers.
  * @param batch Batches for handlers that take a list.
  * @param buffer Memory limits for polled records.

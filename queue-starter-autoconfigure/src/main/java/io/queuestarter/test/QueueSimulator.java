@@ -102,7 +102,9 @@ public final class QueueSimulator implements AutoCloseable {
 
 	private final Map<String, SimulatedConsumer> consumers = new HashMap<>();
 
-	/** The number of records that wait for their batch to fill, and are not yet polled. */
+	/**
+	 * The number of records that wait for their batch to fill, and are not yet polled.
+	 */
 	private final Map<SimulatedConsumer, Integer> lingering = new HashMap<>();
 
 	/** The end offsets of removed queues, so that no two records get the same offset. */

@@ -24,8 +24,8 @@ class OrderedSettingsTests {
 		.withBean(Ledger.class);
 
 	@ParameterizedTest
-	@CsvSource({ "ordering=key,ON", "ordering=latest,ON", "ordering=partition,UNSUPPORTED", "ordering=unordered,UNSUPPORTED",
-			"lanes.header=lane,UNSUPPORTED", "ledger.capacity=100,OFF" })
+	@CsvSource({ "ordering=key,ON", "ordering=latest,ON", "ordering=partition,UNSUPPORTED",
+			"ordering=unordered,UNSUPPORTED", "lanes.header=lane,UNSUPPORTED", "ledger.capacity=100,OFF" })
 	void keysAreDeferredWhereverThatCanWork(String setting, Deferring result) {
 		this.runner.withPropertyValues(OWN + setting)
 			.run((context) -> assertThat(settings(context).deferring()).isEqualTo(result));
@@ -63,7 +63,9 @@ class OrderedSettingsTests {
 	@CsvSource({ "inbox=record", "max-age=1h" })
 	void latestRefusesSettingsThatMayDropTheNewestRecord(String setting) {
 		this.runner.withPropertyValues(OWN + "ordering=latest", "kafka-queue.defaults." + setting)
-			.run((context) -> assertThat(context).getFailure().hasMessageContainingAll("set by kafka-queue.defaults." + setting.split("=")[0], "but ordering is latest"));
+			.run((context) -> assertThat(context).getFailure()
+				.hasMessageContainingAll("set by kafka-queue.defaults." + setting.split("=")[0],
+						"but ordering is latest"));
 	}
 
 	private static QueueSettings settings(ApplicationContext context) {

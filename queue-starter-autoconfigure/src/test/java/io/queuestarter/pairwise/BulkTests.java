@@ -89,7 +89,8 @@ class BulkTests {
 		finish(MINUTE);
 
 		assertThat(failed).as("requests in the outage, of %s", this.requests).isLessThan(75);
-		assertThat(this.requests.size() - failed).as("requests after it, of %s", this.requests).isLessThanOrEqualTo(bulks + 5);
+		assertThat(this.requests.size() - failed).as("requests after it, of %s", this.requests)
+			.isLessThanOrEqualTo(bulks + 5);
 	}
 
 	@ParameterizedTest
@@ -212,8 +213,9 @@ class BulkTests {
 			case "executor" -> new RejectedExecutionException();
 			case "all named" -> {
 				Exception ofEach = exception("429", size);
-				yield new QueueBatchException(
-						IntStream.range(0, size).boxed().collect(Collectors.toMap((index) -> index, (index) -> ofEach)));
+				yield new QueueBatchException(IntStream.range(0, size)
+					.boxed()
+					.collect(Collectors.toMap((index) -> index, (index) -> ofEach)));
 			}
 			default -> new IllegalStateException(answer);
 		};

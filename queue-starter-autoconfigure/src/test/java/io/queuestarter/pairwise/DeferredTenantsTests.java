@@ -299,7 +299,9 @@ class DeferredTenantsTests {
 		assertThat(letter.successes).isOne();
 	}
 
-	/** The calls of "slow" end while its partition is given up, and so does its backlog. */
+	/**
+	 * The calls of "slow" end while its partition is given up, and so does its backlog.
+	 */
 	@Test
 	void partitionThatIsGivenUpLeavesNothingInTheReserve() {
 		start(setup());

@@ -134,7 +134,8 @@ public record Release(String name) {
 		String classes = folder.resolve("resources").toString();
 		String current = Path.of(QueueListener.class.getProtectionDomain().getCodeSource().getLocation().toURI())
 			.toString();
-		List<String> entries = new ArrayList<>(List.of(System.getProperty("java.class.path").split(File.pathSeparator)));
+		List<String> entries = new ArrayList<>(
+				List.of(System.getProperty("java.class.path").split(File.pathSeparator)));
 		assertThat(entries.removeIf((entry) -> Path.of(entry).equals(Path.of(current)))).isTrue();
 		// The release comes first, in case this version has several folders of classes.
 		entries.addFirst(classes);

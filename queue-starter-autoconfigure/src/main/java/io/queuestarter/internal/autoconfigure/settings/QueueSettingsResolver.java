@@ -342,7 +342,8 @@ public record QueueSettingsResolver(KafkaQueueProperties properties, Environment
 
 	/** Raises a default, so that it has room for some batches of a size that is set. */
 	private static void raiseForBatches(SettingLookup lookup, QueueDefinition definition, String key, int batches) {
-		if (definition.takesBatch() && definition.adopted() == null && lookup.find("batch.size") instanceof Integer size) {
+		if (definition.takesBatch() && definition.adopted() == null
+				&& lookup.find("batch.size") instanceof Integer size) {
 			lookup.raiseDefault(key, Math.min(size, MAX_SLOTS / BATCHES_IN_FLIGHT) * batches, Origin.BATCHES);
 		}
 	}

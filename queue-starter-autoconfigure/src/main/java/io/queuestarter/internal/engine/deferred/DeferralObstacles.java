@@ -72,7 +72,8 @@ public final class DeferralObstacles {
 
 	/**
 	 * Whether a later record of a key is finished already, as after an operator has
-	 * skipped it. Deferring the key would run that record. A key whose records supersede each other always counts, because its correction must not wait in the log.
+	 * skipped it. Deferring the key would run that record. A key whose records supersede
+	 * each other always counts, because its correction must not wait in the log.
 	 * @param first the key's first unfinished record
 	 */
 	public boolean hasFinishedOutOfTurn(Delivery first) {

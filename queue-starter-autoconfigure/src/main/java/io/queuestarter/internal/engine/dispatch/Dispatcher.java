@@ -649,8 +649,10 @@ public final class Dispatcher<T> {
 
 	private int availableSlots() {
 		int available = this.slots.available();
-		return supersedes() ? Math.min(available,
-				this.waitingTasks.startableWithin(Math.max(batchSize(), this.slots.limit() / OUTDATED_SHARE))) : available;
+		return supersedes()
+				? Math.min(available,
+						this.waitingTasks.startableWithin(Math.max(batchSize(), this.slots.limit() / OUTDATED_SHARE)))
+				: available;
 	}
 
 	/**

@@ -203,7 +203,9 @@ final class KeyOrdering<T> {
 		return next;
 	}
 
-	/** The first unfinished companion without a slot. Forgets the finished ones before it. */
+	/**
+	 * The first unfinished companion without a slot. Forgets the finished ones before it.
+	 */
 	private @Nullable Companion<T> firstWithoutSlot(KeyState<T> keyState) {
 		if (keyState.companions == null || keyState.companions.size() == keyState.companionSlots) {
 			return null;
@@ -397,11 +399,12 @@ final class KeyOrdering<T> {
 	}
 
 	/**
-	 * Whether a task with this one's key has finished before its turn, or may be superseded
-	 * at any time.
+	 * Whether a task with this one's key has finished before its turn, or may be
+	 * superseded at any time.
 	 */
 	boolean hasFinishedFollower(T task) {
-		return isSupersedable(task) || followersOf(task).stream().anyMatch((follower) -> this.order.wouldRepeat(follower.task()));
+		return isSupersedable(task)
+				|| followersOf(task).stream().anyMatch((follower) -> this.order.wouldRepeat(follower.task()));
 	}
 
 	private ArrayDeque<Follower<T>> followersOf(T task) {

@@ -163,7 +163,8 @@ public final class TaskQueue<T> {
 	}
 
 	/**
-	 * Whether a task with the key of this one has finished while it waited for that key, or may be superseded there.
+	 * Whether a task with the key of this one has finished while it waited for that key,
+	 * or may be superseded there.
 	 */
 	public boolean hasFinishedFollower(T task) {
 		return this.dispatcher.read(this.dispatcher.keyOrdering, (keys) -> keys.hasFinishedFollower(task), false);
@@ -250,7 +251,8 @@ public final class TaskQueue<T> {
 	/**
 	 * Sets whether the tasks of other queues of its rank go first, as new records do
 	 * before the backlog of {@code fresh-first}. Queues that yield still get the slots
-	 * that no other task wants, and together at least a fifth of the slots in use. But if tasks are superseded, they get only a few of the unwanted slots.
+	 * that no other task wants, and together at least a fifth of the slots in use. But if
+	 * tasks are superseded, they get only a few of the unwanted slots.
 	 */
 	public void yieldToOthers(boolean isYielding) {
 		if (isYielding != this.yields) {

@@ -138,8 +138,8 @@ abstract sealed class WaitingTasks<T> permits QueuesInTurn, TenantsInTurn {
 	 * Number of tasks that may start if the queues that yield get only so many slots.
 	 */
 	final int startableWithin(int slotsOfYielding) {
-		return (this.yielding == 0) ? Integer.MAX_VALUE : this.waiting - this.yielding
-				+ Math.max(0, slotsOfYielding - this.backlogShare.runningOfYielding());
+		return (this.yielding == 0) ? Integer.MAX_VALUE
+				: this.waiting - this.yielding + Math.max(0, slotsOfYielding - this.backlogShare.runningOfYielding());
 	}
 
 	final void yieldToOthers(TaskQueue<T> queue, boolean yields) {

@@ -65,8 +65,7 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 		boolean lowersLimit = !isHeld(history) && (failure.isThrottled() || evidence.scope() != Scope.LANE
 				|| (evidence.timeoutCause() != null && evidence.timeoutCause() != TimeoutCause.TASK));
 		if (history.isInFailedBatch()) {
-			return new Decision(Action.RETRY, Count.NO_ATTEMPT, lowersLimit,
-					"not counted: its whole batch has failed");
+			return new Decision(Action.RETRY, Count.NO_ATTEMPT, lowersLimit, "not counted: its whole batch has failed");
 		}
 		Count count = countOf(failure.kind(), evidence.state());
 		// A merged letter keeps the default limits, so that its job ends. So does a

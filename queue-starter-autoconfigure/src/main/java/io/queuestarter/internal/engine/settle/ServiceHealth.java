@@ -145,7 +145,8 @@ final class ServiceHealth {
 		FailedAttempts earlier = attempt.delivery().failedAttempts();
 		TimeoutCause cause = (!earlier.isHeld() && looksLikeTimeout(attempt, failure, nowNanos))
 				? this.concurrencyLimit.noteTimeout(attempt.startedNanos(), nowNanos) : null;
-		// A tenant that keeps timing out may hang alone. But other instances may also have
+		// A tenant that keeps timing out may hang alone. But other instances may also
+		// have
 		// overloaded a service that all tenants share.
 		String tenant = attempt.delivery().tenantOrNull();
 		if (tenant != null && (cause != null || failure.isAnyTimeout()) && this.dispatcher.timedOut(tenant)

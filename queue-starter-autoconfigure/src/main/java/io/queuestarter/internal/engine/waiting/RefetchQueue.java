@@ -39,7 +39,9 @@ final class RefetchQueue {
 
 	private final PartitionRange range;
 
-	/** The retries of an ordered source partition share a queue, whatever their tenant. */
+	/**
+	 * The retries of an ordered source partition share a queue, whatever their tenant.
+	 */
 	private final boolean isOfOneTenant;
 
 	private final NavigableMap<Long, Delivery> dropped = new TreeMap<>();
@@ -170,8 +172,9 @@ final class RefetchQueue {
 
 	/**
 	 * Whether a record would only wait for its tenant's rate, and meanwhile take scarce
-	 * commit metadata from those that could run. No other tenant may wait behind it. And if
-	 * records of its tenant wait in memory, one must join them, or they take each start.
+	 * commit metadata from those that could run. No other tenant may wait behind it. And
+	 * if records of its tenant wait in memory, one must join them, or they take each
+	 * start.
 	 */
 	private boolean wouldWaitWithAnEntry(Delivery delivery) {
 		TaskQueue<Delivery> queue = delivery.queue();

@@ -330,7 +330,8 @@ public final class ScopeLimits implements RecordHolder {
 
 		int slots() {
 			return (this.awaitsTrial || this.heldUntilNanos != null) ? 0
-					: (this.consecutiveRefusals == MAX_CONSECUTIVE_REFUSALS) ? this.batchSize : this.refusalLimit.tasks();
+					: (this.consecutiveRefusals == MAX_CONSECUTIVE_REFUSALS) ? this.batchSize
+							: this.refusalLimit.tasks();
 		}
 
 	}

@@ -258,7 +258,7 @@ final class SimulatedProcess {
 		return switch (this.queue.settings().properties().ordering()) {
 			case UNORDERED -> null;
 			case PARTITION -> List.of(partition, lane);
-			case KEY -> (record.key() != null) ? List.of(partition, record.key()[0]) : List.of(partition);
+			case KEY, LATEST -> (record.key() != null) ? List.of(partition, record.key()[0]) : List.of(partition);
 		};
 	}
 

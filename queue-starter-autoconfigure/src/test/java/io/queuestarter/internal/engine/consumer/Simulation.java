@@ -94,7 +94,8 @@ final class Simulation {
 		keys.put("buffer.max-size", bytes);
 		keys.put("buffer.partition.max-records", Math.min(records, oneOf(2, 10, 100)));
 		keys.put("buffer.partition.max-size", Math.min(bytes, oneOf(50, 500, 1 << 20)));
-		keys.put("ordering", Ordering.values()[this.random.nextInt(Ordering.values().length)]);
+		// Here each record must run. The pairwise lives draw the ordering latest.
+		keys.put("ordering", List.of(Ordering.UNORDERED, Ordering.KEY, Ordering.PARTITION).get(this.random.nextInt(3)));
 		int slots = oneOf(1, 3, 16);
 		keys.put("dispatch.max-in-flight", slots);
 		keys.put("dispatch.max-leaked", oneOf(0, 1, 4));

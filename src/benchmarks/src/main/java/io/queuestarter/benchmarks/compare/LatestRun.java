@@ -102,7 +102,10 @@ public final class LatestRun {
 					.toList());
 	}
 
-	/** For each change, the calls that write an older version after the broker has stored it. */
+	/**
+	 * For each change, the calls that write an older version after the broker has stored
+	 * it.
+	 */
 	private int[] busyKey(String topic) throws Exception {
 		Index index = new Index(BUSY_CHANGES, 1);
 		long[] sent = new long[BUSY_CHANGES + 1];

@@ -81,8 +81,9 @@ public final class ReadFirst {
 
 		boolean isWorthReading(long nowNanos) {
 			if (nowNanos - this.periodNanos >= PERIOD_NANOS) {
-				this.supersedesMost = 2 * (this.reader.range().superseded().sum()
-						- this.superseded) > this.reader.ledger().next() - this.read;
+				this.supersedesMost = 2
+						* (this.reader.range().superseded().sum() - this.superseded) > this.reader.ledger().next()
+								- this.read;
 				beginPeriod(nowNanos);
 			}
 			return this.supersedesMost || nowNanos - this.sinceNanos < ON_TRUST_NANOS;

@@ -26,9 +26,9 @@ public record RangeWindow(PartitionRange range) {
 	private static final int NARROW = 500;
 
 	/**
-	 * Number of unsettled records that may each need an entry in the commit metadata. With
-	 * {@code ordering = "latest"}, as many as fit into the buffer need none, so that their
-	 * successors are read (ADR 22).
+	 * Number of unsettled records that may each need an entry in the commit metadata.
+	 * With {@code ordering = "latest"}, as many as fit into the buffer need none, so that
+	 * their successors are read (ADR 22).
 	 */
 	static int neededEntries(PartitionRange range) {
 		return Math.max(0,
