@@ -14,7 +14,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-
 import org.springframework.http.HttpStatus;
 import org.springframework.web.client.HttpClientErrorException;
 import org.springframework.web.client.HttpServerErrorException;
@@ -163,7 +162,7 @@ class BulkTests {
 
 	private void start(String feature, String answer, Predicate<List<Trip>> fails) {
 		Setup setup = new Setup().withBatches(SIZE);
-		this.world = (switch (feature) {
+		Setup chosen = switch (feature) {
 			case "keys" -> setup.with("ordering", "key");
 			case "partition", "latest" -> setup.with("ordering", feature);
 			case "tenants" -> setup.with("dispatch.tenant-header", "tenant");

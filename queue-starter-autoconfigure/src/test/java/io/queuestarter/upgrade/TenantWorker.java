@@ -8,7 +8,6 @@ import java.time.Duration;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-
 import org.springframework.core.env.Environment;
 
 import io.queuestarter.QueueBusyException;

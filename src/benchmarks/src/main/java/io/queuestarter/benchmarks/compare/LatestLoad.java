@@ -4,6 +4,7 @@ import java.awt.Color;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 import org.knowm.xchart.BitmapEncoder;
 import org.knowm.xchart.XYChart;
@@ -54,7 +55,9 @@ public final class LatestLoad {
 	}
 
 	private static void draw(XYChart chart, String arm, List<Double> seconds) {
-		chart.addSeries(arm, seconds, IntStream.rangeClosed(1, seconds.size()).boxed().toList())
+		// With evenly spaced values, the chart would label its axis with them.
+		List<Integer> keys = IntStream.rangeClosed(-1, seconds.size()).map((key) -> Math.max(0, key)).boxed().toList();
+		chart.addSeries(arm, Stream.concat(Stream.of(0.0, seconds.getFirst()), seconds.stream()).toList(), keys)
 			.setMarker(SeriesMarkers.NONE);
 	}
 
