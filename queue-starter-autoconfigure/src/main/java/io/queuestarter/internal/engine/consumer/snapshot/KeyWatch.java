@@ -22,6 +22,7 @@ import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.Predecessors;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
 
@@ -146,7 +147,10 @@ public final class KeyWatch {
 
 		private Delivery first;
 
-		/** Whether the first record has failed. Asking for a delay is no failure. */
+		/**
+		 * Whether the first record has failed, or one that it has superseded. Asking for
+		 * a delay is no failure.
+		 */
 		private boolean hasFailed;
 
 		private long firstOffset = -1;
@@ -167,7 +171,8 @@ public final class KeyWatch {
 			if (goesBefore(delivery, this.first)) {
 				this.first = delivery;
 			}
-			this.hasFailed = this.first.hasFailed() && !this.first.waitedFor(WaitReason.RETRY_AFTER);
+			this.hasFailed = (this.first.hasFailed() || inheritedFailureNanos() != null)
+					&& !this.first.waitedFor(WaitReason.RETRY_AFTER);
 			if (delivery.copiedFrom() == null) {
 				this.firstOffset = (this.firstOffset < 0) ? delivery.offset()
 						: Math.min(this.firstOffset, delivery.offset());
@@ -194,7 +199,17 @@ public final class KeyWatch {
 		}
 
 		@Nullable Duration failingFor(long now) {
-			return this.hasFailed ? this.first.failingFor(now) : null;
+			if (!this.hasFailed) {
+				return null;
+			}
+			Long since = inheritedFailureNanos();
+			return (since != null) ? Duration.ofNanos(now - since) : this.first.failingFor(now);
+		}
+
+		/** A key that keeps changing fails until one of its records succeeds. */
+		private @Nullable Long inheritedFailureNanos() {
+			Predecessors earlier = this.first.predecessors();
+			return (earlier != null) ? earlier.failingSinceNanos() : null;
 		}
 
 		boolean waits(long now) {

@@ -100,7 +100,9 @@ record StallVerdicts(Group group) {
 			.filter((key) -> key.first().waitsFor() != WaitReason.PAUSE && key.first().waitsFor() != WaitReason.OUTAGE)
 			.map((key) -> {
 				Duration time = Objects.requireNonNull(key.failingFor());
-				return new Verdict(levelAfter(time), "Offset " + key.first().offset() + " of " + key.partition()
+				// A record without an error has superseded the ones that failed.
+				String subject = (key.first().error() != null) ? "Offset " : "The key at offset ";
+				return new Verdict(levelAfter(time), subject + key.first().offset() + " of " + key.partition()
 						+ " has failed for " + format(time) + ".", key.partition());
 			});
 	}
