@@ -1,6 +1,7 @@
 package io.queuestarter.pairwise;
 
 import java.time.Duration;
+import java.util.List;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -80,6 +81,26 @@ class LatestReportTests {
 		}
 		this.world.run(15_000);
 		assertThat(this.world.started).containsExactlyInAnyOrderElementsOf(this.world.trips.subList(7_990, 8_000));
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void actionOnAKeySparesItsCorrection(boolean skips) {
+		start(this.setup);
+		Trip bad = change("a");
+		bad.isPoison = true;
+		this.world.run(2_000);
+		Trip worse = change("a");
+		worse.isPoison = true;
+		this.world.run(2_000);
+		this.world.operator.endKey(skips, List.of(bad, worse));
+		this.world.run(15_000);
+		assertThat(keys().failing()).isZero();
+		assertThat(bad.letter).isNull();
+		assertThat(worse.letter == null).isEqualTo(skips);
+		Trip correction = change("a");
+		this.world.run(1_000);
+		assertThat(correction.successes).isOne();
 	}
 
 	private void start(Setup chosen) {
