@@ -110,6 +110,27 @@ class LatestTests {
 	}
 
 	@Test
+	void keyThatChangesOftenGetsItsTurnAtABusyService() {
+		start(this.setup.withProviderKeys());
+		this.world.isWatched = false;
+		Quota quota = new Quota(2);
+		List<Trip> hot = new ArrayList<>();
+		for (int second = 0; second < 90; second++) {
+			this.world.send((second == 0) ? 40 : 6, (trip, number) -> {
+				trip.key = (number == 0) ? "hot" : "k" + this.world.millis() + "-" + number;
+				trip.provider = "amex";
+				trip.quota = quota;
+				trip.millis = 500;
+				if (number == 0) {
+					hot.add(trip);
+				}
+			});
+			this.world.run(1_000);
+		}
+		assertThat(hot).filteredOn((trip) -> trip.successes > 0).hasSizeBetween(5, 15);
+	}
+
+	@Test
 	void correctionSupersedesABadVersionAtOnce() {
 		start(this.setup.withReports());
 		Trip bad = change("a");

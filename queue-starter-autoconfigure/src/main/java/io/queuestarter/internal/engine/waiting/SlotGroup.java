@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.Predecessors;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
@@ -64,7 +65,7 @@ final class SlotGroup {
 		if (delivery.park(DeliveryState.QUEUED, this.reason, Delivery.NOT_KNOWN)) {
 			Deque<Delivery> deque = delivery.hasFailed() ? this.retries : this.firstAttempts
 				.computeIfAbsent(Objects.requireNonNull(delivery.queue()).rank(), (rank) -> new ArrayDeque<>());
-			if (goesFirst) {
+			if (goesFirst || hasWaitedLongest(delivery, deque)) {
 				deque.addFirst(delivery);
 			}
 			else {
@@ -72,6 +73,20 @@ final class SlotGroup {
 			}
 		}
 		return false;
+	}
+
+	/**
+	 * Whether a record and those that it has superseded have waited as long as the first
+	 * of a line. A key that changes often would otherwise always be at its end.
+	 */
+	private static boolean hasWaitedLongest(Delivery delivery, Deque<Delivery> line) {
+		return delivery.predecessors() != null && !delivery.hasFailed() && !line.isEmpty()
+				&& sinceNanos(delivery) - sinceNanos(line.getFirst()) <= 0;
+	}
+
+	private static long sinceNanos(Delivery delivery) {
+		Predecessors earlier = delivery.predecessors();
+		return (earlier != null) ? earlier.sinceNanos() : delivery.admittedNanos();
 	}
 
 	/** Counts a record that has started before the group was created. */
