@@ -170,7 +170,8 @@ class BulkTests {
 			case "lanes" -> setup.withLanes();
 			case "small window" -> setup.with("ledger.capacity", 3 * SIZE);
 			default -> setup;
-		}).start();
+		};
+		this.world = chosen.start();
 		this.world.bulkFailure = (bulk) -> {
 			this.requests.add(bulk.size());
 			if (fails.test(bulk)) {

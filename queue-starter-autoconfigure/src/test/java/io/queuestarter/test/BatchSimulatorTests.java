@@ -6,13 +6,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.http.HttpStatus;
+import org.springframework.messaging.Message;
 import org.springframework.web.client.HttpClientErrorException;
 
 import io.queuestarter.QueueBatchException;
@@ -53,6 +57,18 @@ class BatchSimulatorTests {
 		assertThat(this.indexer.bulks).containsExactly(50);
 	}
 
+	@ParameterizedTest
+	@ValueSource(strings = { "payloads", "records", "messages" })
+	void unreadableRecordsDoNotSplitTheirBatch(String queue) {
+		List<TestRecord> documents = IntStream.range(0, 50)
+			.mapToObj((number) -> this.queues.send(queue, (number % 20 == 7) ? "{oops" : "{\"id\":1}"))
+			.toList();
+
+		assertThat(documents.get(27).awaitDeadLettered().reason()).isEqualTo("unprocessable");
+		this.queues.advance(Duration.ofSeconds(1));
+		assertThat(this.indexer.bulks).containsExactly(47);
+	}
+
 	@Test
 	void fullBatchRunsAtOnceAndTheRestWhenTimePasses() {
 		send("ordered", 620);
@@ -87,6 +103,10 @@ class BatchSimulatorTests {
 		IntStream.range(0, count).forEach((number) -> this.queues.send(queue, "key" + number % 7, "good"));
 	}
 
+	record Document(long id) {
+
+	}
+
 	static class Indexer {
 
 		final List<Integer> bulks = new ArrayList<>();
@@ -107,6 +127,21 @@ class BatchSimulatorTests {
 		@QueueListener(id = "ordered", topics = "changes", groupId = "changes", batchSize = "600", ordering = "key")
 		void indexInOrder(List<String> documents) {
 			index(documents);
+		}
+
+		@QueueListener(id = "payloads", topics = "payloads", groupId = "payloads")
+		void writePayloads(List<Document> documents) {
+			this.bulks.add(documents.size());
+		}
+
+		@QueueListener(id = "records", topics = "records", groupId = "records")
+		void writeRecords(List<ConsumerRecord<String, Document>> documents) {
+			this.bulks.add(documents.size());
+		}
+
+		@QueueListener(id = "messages", topics = "messages", groupId = "messages")
+		void writeMessages(List<Message<Document>> documents) {
+			this.bulks.add(documents.size());
 		}
 
 		@QueueListener(id = "single", topics = "pings", groupId = "pings")

@@ -10,6 +10,7 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.Predecessors;
+import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.dispatch.Superseding;
 import io.queuestarter.internal.engine.settle.Outcomes;
@@ -54,9 +55,10 @@ public record NewestOfKey(ParkedRecords parkedRecords, Outcomes outcomes) implem
 		return delivery.isPlain() && delivery.state() == DeliveryState.QUEUED;
 	}
 
+	/** A record whose call continues on the former owner counts as running. */
 	@Override
 	public boolean claim(Delivery older, Delivery newer, boolean hasSlot) {
-		boolean isOutdated = older.sourceOffset() < newer.offset()
+		boolean isOutdated = older.sourceOffset() < newer.offset() && !older.isParkedFor(WaitReason.HANDOVER)
 				&& (older.isPlain() || (older.hasFailed() && !older.range().role().isMerge()));
 		if (isOutdated && (older.move(DeliveryState.WAITING, DeliveryState.DECIDING)
 				|| (!hasSlot && older.move(DeliveryState.QUEUED, DeliveryState.DECIDING)))) {

@@ -11,6 +11,7 @@ import io.queuestarter.QueueBatchException;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.handler.decode.PreparedMethod.InvalidRecordsException;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
+import io.queuestarter.internal.engine.handler.decode.UnreadableElementException;
 
 /**
  * The failed records of a batch, as the handler's exception names them. A {@code
@@ -66,6 +67,9 @@ record BatchFailures(Map<Integer, Throwable> named, int reached) {
 			}
 			if (current instanceof InvalidRecordsException invalid) {
 				return new BatchFailures(invalid.failures(), 0);
+			}
+			if (current instanceof UnreadableElementException unreadable) {
+				return new BatchFailures(Map.of(indexOf(unreadable.element(), records), unreadable.failure()), 0);
 			}
 			if (current instanceof BatchListenerFailedException failed) {
 				return stoppedAt(failed, records);

@@ -4,7 +4,6 @@ import java.awt.Color;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 import org.knowm.xchart.BitmapEncoder;
 import org.knowm.xchart.XYChart;
@@ -33,6 +32,7 @@ public final class LatestLoad {
 			.yAxisTitle("keys with their newest version")
 			.build();
 		chart.getStyler().setChartBackgroundColor(Color.WHITE);
+		chart.getStyler().setXAxisMin(0.0);
 		System.out
 			.printf("| arm | writes | time | writes, cold | time, cold | calls behind the busy key, median | p99 |%n"
 					+ "|---|---|---|---|---|---|---|%n");
@@ -56,8 +56,11 @@ public final class LatestLoad {
 
 	private static void draw(XYChart chart, String arm, List<Double> seconds) {
 		// With evenly spaced values, the chart would label its axis with them.
-		List<Integer> keys = IntStream.rangeClosed(-1, seconds.size()).map((key) -> Math.max(0, key)).boxed().toList();
-		chart.addSeries(arm, Stream.concat(Stream.of(0.0, seconds.getFirst()), seconds.stream()).toList(), keys)
+		List<Integer> keys = IntStream.rangeClosed(1, seconds.size())
+			.filter((count) -> count == 1 || count % 100 == 0)
+			.boxed()
+			.toList();
+		chart.addSeries(arm, keys.stream().map((count) -> seconds.get(count - 1)).toList(), keys)
 			.setMarker(SeriesMarkers.NONE);
 	}
 

@@ -78,7 +78,8 @@ public final class TypedRecords {
 			}
 			else if (this.takesBatch && arguments[index] instanceof List<?> batch) {
 				arguments[index] = batch.stream()
-					.map((record) -> convert((ConsumerRecord<?, ?>) record, message))
+					.map((record) -> (ConsumerRecord<?, ?>) record)
+					.map((record) -> UnreadableElementException.naming(record, () -> convert(record, message)))
 					.collect(Collectors.toCollection(ArrayList::new));
 			}
 		}

@@ -4,18 +4,23 @@ import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
 import java.util.List;
 
+import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.jspecify.annotations.Nullable;
+import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.kafka.support.converter.BatchMessagingMessageConverter;
 import org.springframework.kafka.support.converter.ConversionException;
 import org.springframework.kafka.support.converter.RecordMessageConverter;
+import org.springframework.messaging.Message;
 
 import io.queuestarter.internal.engine.handler.decode.ElementConverter;
 import io.queuestarter.internal.engine.handler.decode.PortableConverter;
+import io.queuestarter.internal.engine.handler.decode.UnreadableElementException;
 
 /**
- * Fails if any record of a batch cannot be converted, so that each record is retried
- * alone. Spring Kafka would pass {@code null} for it instead.
+ * Fails if a record of a batch cannot be converted, and names that record. Spring Kafka
+ * would pass {@code null} for it instead.
  */
 public final class StrictBatchConverter extends BatchMessagingMessageConverter {
 
@@ -27,9 +32,9 @@ public final class StrictBatchConverter extends BatchMessagingMessageConverter {
 	private final boolean isBuiltIn;
 
 	public StrictBatchConverter(RecordMessageConverter records, Class<?> element, boolean isBuiltIn) {
-		super(records);
+		super(new Naming(records));
 		this.isBuiltIn = isBuiltIn;
-		this.records = records;
+		this.records = new Naming(records);
 		this.element = element;
 	}
 
@@ -52,6 +57,29 @@ public final class StrictBatchConverter extends BatchMessagingMessageConverter {
 		Object payload = PortableConverter.call(this.records, record, null, null, inferred).getPayload();
 		conversionFailures.add(null);
 		return payload;
+	}
+
+	/** Spring Kafka also uses it directly, for a list of messages. */
+	private record Naming(RecordMessageConverter converter) implements PortableConverter {
+
+		@Override
+		public Message<?> toMessage(ConsumerRecord<?, ?> record, @Nullable Object acknowledgment,
+				@Nullable Object consumer, @Nullable Type type) {
+			return UnreadableElementException.naming(record,
+					() -> PortableConverter.call(this.converter, record, acknowledgment, consumer, type));
+		}
+
+		@Override
+		public Message<?> toMessage(ConsumerRecord<?, ?> record, @Nullable Acknowledgment acknowledgment,
+				@Nullable Consumer<?, ?> consumer, @Nullable Type type) {
+			return toMessage(record, (Object) acknowledgment, (Object) consumer, type);
+		}
+
+		@Override
+		public ProducerRecord<?, ?> fromMessage(Message<?> message, @Nullable String topic) {
+			return this.converter.fromMessage(message, topic);
+		}
+
 	}
 
 }
