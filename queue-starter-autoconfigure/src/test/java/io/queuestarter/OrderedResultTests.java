@@ -7,7 +7,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.stream.Stream;
 
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
@@ -171,7 +170,11 @@ class OrderedResultTests {
 	}
 
 	private void send(String queue, String key) {
-		Stream.of("1", "2", "3").forEach((value) -> this.queues.send(queue, key, value));
+		for (String value : List.of("1", "2", "3")) {
+			this.queues.send(queue, key, value);
+			// The first batch has only the first record.
+			this.queues.advance(Duration.ZERO);
+		}
 	}
 
 	private void assertKeyWaitsForGate() {

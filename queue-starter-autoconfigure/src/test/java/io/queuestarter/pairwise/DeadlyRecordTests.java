@@ -74,7 +74,9 @@ class DeadlyRecordTests {
 			List<Trip> trips = world.send(400, (trip, number) -> {
 				trip.isDeadly = number == place;
 				trip.millis = (feature == Feature.ASYNCHRONOUS) ? 300 : 20;
-				trip.key = "card" + number % 30;
+				// Only the newest record of a key is sure to run.
+				boolean needsOwnKey = feature == Feature.LATEST && trip.isDeadly;
+				trip.key = needsOwnKey ? "deadly" : "card" + number % 30;
 				trip.tenant = "tenant" + number % 3;
 				trip.lane = (feature == Feature.LANES && number % 3 == 0) ? "test" : trip.lane;
 				trip.due = due;

@@ -12,7 +12,6 @@ import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 
 import org.jspecify.annotations.Nullable;
@@ -89,23 +88,26 @@ final class KeyOrdering<T> {
 
 	private void claimSuperseded(KeyState<T> keyState, Superseding<T> rule, List<T> claimed) {
 		Map<Object, T> newest = new HashMap<>(2);
-		BiPredicate<T, Boolean> claim = (older, hasSlot) -> {
-			T newer = newest.get(rule.scopeOf(older));
-			return newer != null && rule.claim(older, newer, hasSlot) && claimed.add(older);
-		};
 		for (Follower<T> follower : keyState.followers().reversed()) {
-			if (!claim.test(follower.task(), false) && rule.maySupersede(follower.task())) {
+			if (!claim(follower.task(), false, newest, claimed) && rule.maySupersede(follower.task())) {
 				newest.putIfAbsent(rule.scopeOf(follower.task()), follower.task());
 			}
 		}
 		if (keyState.companions != null) {
-			keyState.companions.forEach((companion) -> claim.test(companion.task, false));
+			keyState.companions.forEach((companion) -> claim(companion.task, false, newest, claimed));
 		}
 		T owner = keyState.task;
-		if (claim.test(owner, keyState.slots > 0 && keyState.queue == null)
+		if (claim(owner, keyState.slots > 0 && keyState.queue == null, newest, claimed)
 				&& !rule.keepsPlace(Objects.requireNonNull(newest.get(rule.scopeOf(owner))))) {
 			this.waitingTasks.remove(keyState.lastQueue, owner);
 		}
+	}
+
+	/** Claims a task if the newest one of its scope supersedes it. */
+	private boolean claim(T older, boolean hasSlot, Map<Object, T> newest, List<T> claimed) {
+		Superseding<T> rule = Objects.requireNonNull(this.superseding);
+		T newer = newest.get(rule.scopeOf(older));
+		return newer != null && rule.claim(older, newer, hasSlot) && claimed.add(older);
 	}
 
 	private boolean isSupersedable(T task) {

@@ -128,8 +128,9 @@ final class RateQuestions {
 				.stream()
 				.filter((since) -> nowNanos - since >= PATIENCE_NANOS)
 				.toList();
+			long returned = this.returnedNanos;
 			this.isStuck = hanging.size() >= MAX_THREADS
-					|| hanging.stream().filter((since) -> since - this.returnedNanos >= 0).count() >= MAX_CALLS;
+					|| hanging.stream().filter((since) -> since - returned >= 0).count() >= MAX_CALLS;
 			if ((this.firstQuestions.isEmpty() && this.repeats.isEmpty())
 					|| this.workers >= Math.min(MAX_THREADS, MAX_CALLS + hanging.size())) {
 				return;
