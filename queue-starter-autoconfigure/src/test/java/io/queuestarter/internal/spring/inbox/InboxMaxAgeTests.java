@@ -93,7 +93,9 @@ class InboxMaxAgeTests {
 		open("h2");
 		new JdbcTemplate(this.database)
 			.execute("CREATE SCHEMA visa; CREATE TABLE visa.kafka_queue_inbox (id CHAR(36) PRIMARY KEY)");
-		QueueApp.Builder service = service(Billing.class, Tenants.class).with("factory", "tenants");
+		// A run that ends before its first report looks like that of a plain listener.
+		QueueApp.Builder service = service(Billing.class, Tenants.class).with("factory", "tenants")
+			.with("kafka-queue.listeners.billing.ordering", "unordered");
 		chargeAndForgetOffsets(service, 5);
 		send("late", 3);
 		this.reported.set(0);
