@@ -284,8 +284,7 @@ class BatchHandlerTests {
 			assertThat(letter.value()).isEqualTo("{broken");
 			assertThat(letter.reason()).isEqualTo("unprocessable");
 			assertThat(letter.attempts()).isOne();
-			assertThat(app.bean(Json.class).batches).containsExactlyInAnyOrder(List.of(new Trip(1)),
-					List.of(new Trip(2)));
+			assertThat(app.bean(Json.class).batches).containsExactly(List.of(new Trip(1), new Trip(2)));
 		}
 	}
 
