@@ -37,9 +37,9 @@ public enum QueueMeter {
 	TURN_WAITING("turn.waiting", Kind.GAUGE, (queue) -> queue.figures().waitingForTurn()),
 
 	/**
-	 * With {@code ordering: key}, the
+	 * With {@code ordering: key} or {@code latest}, the
 	 * <a href="operate/troubleshooting.md#which-key-is-stuck">keys</a> whose first record
-	 * has failed.
+	 * has failed, or has superseded one that failed.
 	 */
 	KEYS_FAILING("keys.failing", Kind.GAUGE, (queue) -> queue.figures().keys().failing()),
 
