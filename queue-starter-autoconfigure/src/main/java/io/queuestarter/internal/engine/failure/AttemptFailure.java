@@ -36,7 +36,7 @@ public record AttemptFailure(Kind kind, DeadLetterReason reason, Throwable error
 		return this.kind == Kind.SERVICE_BUSY || this.kind == Kind.RESOURCE_BUSY;
 	}
 
-	/** The same error as the refusal of a busy service that names no delay. */
+	/** Treats this failure as a refusal by a busy service, without a delay. */
 	public AttemptFailure asRefusal() {
 		return new AttemptFailure(Kind.SERVICE_BUSY, this.reason, this.error, null, false, false);
 	}
