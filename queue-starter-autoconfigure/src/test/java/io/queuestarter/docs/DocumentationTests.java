@@ -84,6 +84,25 @@ class DocumentationTests {
 	}
 
 	@Test
+	void userPagesNeedNoPageForMaintainers() throws IOException {
+		List<String> links = new ArrayList<>();
+		for (Path page : Examples.pages()) {
+			if (isIn(page, "start", "concepts", "recipes", "operate", "reference")) {
+				LINK.matcher(Files.readString(page))
+					.results()
+					.filter((link) -> !link.group(1).contains(":"))
+					.filter((link) -> isIn(page.resolveSibling(link.group(1)).normalize(), "maintainers", "adr"))
+					.forEach((link) -> links.add(DOCS.relativize(page) + ": " + link.group()));
+			}
+		}
+		assertThat(links).as("give the fact on the user's page, or leave the link out").isEmpty();
+	}
+
+	private static boolean isIn(Path page, String... folders) {
+		return Stream.of(folders).map(DOCS::resolve).anyMatch(page::startsWith);
+	}
+
+	@Test
 	void indexListsEveryPage() throws IOException {
 		assertThat(DOCS.resolve("README.md")).content()
 			.contains(Examples.pages()
