@@ -32,11 +32,9 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		/**
 		 * An unsettled record has reached three quarters of the topic's
 		 * {@code retention.ms}. The broker will soon delete it. With {@code fresh-first},
-		 * it can also mean that
-		 * <a href="maintainers/fresh-first.md#when-retention-threatens-the-backlog">old
-		 * records now run first</a>, before they expire. It can also mean that
-		 * <a href="maintainers/retention.md">records of a held key or tenant were
-		 * dead-lettered</a> for that reason.
+		 * it can also mean that old records now run first. Or the
+		 * <a href="concepts/order.md">records of a held key</a> or tenant were
+		 * dead-lettered before they expire.
 		 * <p>
 		 * Fix what holds the record, or raise the setting that the finding names.
 		 */
@@ -142,8 +140,8 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		/**
 		 * A topic that the queue writes to has
 		 * <a href="operate/clusters.md#topic-settings">weaker settings</a> than its
-		 * source, deletes records early, or is a side topic with
-		 * <a href="maintainers/engine.md#making-room">too few partitions</a>.
+		 * source, deletes records early, or is a side topic with fewer partitions than
+		 * its source.
 		 * <p>
 		 * Run the commands in the finding.
 		 */
@@ -158,8 +156,8 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		STATE_UNKNOWN,
 
 		/**
-		 * <a href="maintainers/formats.md">Stored data</a> is damaged, or a newer version
-		 * wrote it. It is kept, and the function that needs it is off.
+		 * Stored data is damaged, or a newer version wrote it. It is kept, and the
+		 * function that needs it is off.
 		 * <p>
 		 * Follow the text of the finding.
 		 */
@@ -196,9 +194,7 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 
 		/**
 		 * After repeated crashes, the queue runs fewer calls than {@code max-in-flight}
-		 * allows, because
-		 * <a href="maintainers/crash-search.md#too-many-calls-for-the-heap">more would
-		 * fill the heap</a>.
+		 * allows, because more would fill the heap.
 		 * <p>
 		 * Set {@code dispatch.max-in-flight} to the value in the finding, or enlarge the
 		 * heap.
@@ -251,10 +247,9 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		SLOW_RECORDS,
 
 		/**
-		 * More than ten of the <a href="maintainers/verdict.md">latest records</a> on
-		 * this instance have failed for good, and they are at least a quarter of those
-		 * records, such as 11 of 40. This is checked every second, and the finding ends
-		 * below a fifth.
+		 * More than ten of the latest records on this instance, usually those of the last
+		 * minute, have failed for good, and they are at least a quarter, such as 11 of
+		 * 40. This is checked every second, and the finding ends below a fifth.
 		 * <p>
 		 * Open a <a href="start/operating.md#retry-a-dead-letter">dead letter</a>, repair
 		 * the cause, and retry them.
@@ -269,8 +264,8 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		OUTBOX_BEHIND,
 
 		/**
-		 * The <a href="maintainers/clocks.md#if-clocks-jump-or-differ">clock</a> of an
-		 * instance differs from the brokers' by ten seconds or more.
+		 * The clock of an instance differs from the brokers' by ten seconds or more, so
+		 * scheduled and delayed records can run early or late.
 		 * <p>
 		 * Synchronize the hosts.
 		 */
@@ -365,9 +360,8 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		/**
 		 * Failing or busy keys have stopped their partition, because they cannot be
 		 * <a href="concepts/order.md#a-failing-or-busy-key">deferred</a>. Usually there
-		 * are more than 64. In a side partition, it means
-		 * <a href="maintainers/tenants.md#in-the-side-topic">too many slow or held
-		 * tenants</a>.
+		 * are more than 64. In a side partition, it means more than about 100 slow or
+		 * held tenants.
 		 * <p>
 		 * The finding names the reason and the cure.
 		 */

@@ -47,7 +47,7 @@ public final class QueueMeters implements MeterBinder {
 	public static final String RECORDS = "kafka.queue.records";
 
 	/**
-	 * The records that the <a href="maintainers/verdict.md">verdict</a> judges.
+	 * The records that the verdict judges, usually those of the last minute.
 	 * {@code outcome} is {@code processed} or {@code failed}.
 	 */
 	public static final String LATEST_RECORDS = "kafka.queue.latest.records";
