@@ -5,7 +5,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 
 import org.apache.kafka.common.TopicPartition;
 import org.springframework.boot.actuate.endpoint.Access;
@@ -23,6 +26,7 @@ import io.queuestarter.internal.actuate.answer.LetterRenderer;
 import io.queuestarter.internal.actuate.answer.Problem;
 import io.queuestarter.internal.actuate.answer.ProblemException;
 import io.queuestarter.internal.actuate.answer.SearchProgress;
+import io.queuestarter.internal.actuate.command.ActionParameters;
 import io.queuestarter.internal.actuate.command.DeadLetterActions;
 import io.queuestarter.internal.actuate.content.ContentView;
 import io.queuestarter.internal.actuate.guard.NotOnCloudFoundry;
@@ -30,11 +34,11 @@ import io.queuestarter.internal.actuate.guard.PayloadAccess;
 import io.queuestarter.internal.base.context.ContextRules;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
+import io.queuestarter.internal.control.browse.count.CountedNames;
 import io.queuestarter.internal.control.browse.count.SourceOverview;
 import io.queuestarter.internal.control.browse.count.TopicOverview;
 import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.browse.scan.LetterSource;
-import io.queuestarter.internal.control.browse.search.ContentSearch;
 import io.queuestarter.internal.control.browse.search.InvalidParameterException;
 import io.queuestarter.internal.control.browse.search.LetterFilter;
 import io.queuestarter.internal.control.browse.search.LetterPage;
@@ -123,6 +127,9 @@ public class QueueDlqEndpoint {
 	 * @param cursor {@code nextCursor} of the previous response, or {@code newest} to go
 	 * back from the newest dead letter
 	 * @param securityContext the user
+	 * @param kind the exception class under which they are counted. Unlike
+	 * {@code exception}, it matches each letter by one class only
+	 * @param count {@code true} to count the matches by kind, instead of listing them
 	 * @return the dead letters, or a problem
 	 */
 	@ReadOperation
@@ -130,23 +137,28 @@ public class QueueDlqEndpoint {
 			@Nullable String header, @Nullable String key, @Nullable String contains, @Nullable String topic,
 			@Nullable String partition, @Nullable String offsets, @Nullable String from, @Nullable String to,
 			@Nullable String lane, @Nullable String resolved, @Nullable String limit, @Nullable String cursor,
-			SecurityContext securityContext) {
+			SecurityContext securityContext, @Nullable String kind, @Nullable String count) {
 		Queue queue = queueWithLetters(id);
 		Map<String, String> conditions = parameterMap("exception", exception, "reason", reason, "header", header, "key",
 				key, "contains", contains, "topic", checkedTopic(queue, topic), "partition", partition, "offsets",
-				offsets, "from", from, "to", to, "lane", lane);
+				offsets, "from", from, "to", to, "lane", lane, "kind", kind);
 		this.access.requireAllowed(securityContext, conditions);
 		ContentView contents = this.access.contents(queue, securityContext, MAX_LENGTH_IN_LIST);
-		ContentSearch content = contents.newSearch();
-		LetterFilter filter = LetterFilter.parse(conditions, rulesOf(queue), content);
-		LetterSearch search = new LetterSearch(filter, includesResolved(resolved), pageSize(limit),
+		LetterFilter filter = LetterFilter.parse(conditions, rulesOf(queue), contents.newSearch());
+		boolean counts = new ActionParameters(parameterMap("count", trimToNull(count))).flag("count", false);
+		LetterSearch search = new LetterSearch(filter, includesResolved(resolved),
+				(counts && trimToNull(limit) == null) ? Integer.MAX_VALUE : pageSize(limit),
 				SearchProgress.withoutMark(trimToNull(cursor)));
-		LetterPage<LetterDetail> page = this.browser.search(LetterSource.of(queue), search,
-				new LetterRenderer(contents, rulesOf(queue)));
-		SearchProgress progress = SearchProgress.of(trimToNull(cursor), page.nextCursor(), content);
-		return new WebEndpointResponse<>(
-				new Found(filter.parsedValues(), page.records(), page.scanned(), page.records().size(),
-						progress.isComplete(), progress.nextCursor(), page.stoppedBy().tag(), progress.gaps()));
+		LetterSource source = LetterSource.of(queue);
+		if (counts) {
+			CountedNames names = new CountedNames();
+			LetterPage<String> kinds = this.browser.search(source, search,
+					(letter, isResolved) -> names.of(letter.kind()));
+			return Found.of(filter, cursor, kinds, List.of(),
+					kinds.records().stream().collect(Collectors.groupingBy(Function.identity(), TreeMap::new, Collectors.counting())));
+		}
+		LetterPage<LetterDetail> page = this.browser.search(source, search, new LetterRenderer(contents, rulesOf(queue)));
+		return Found.of(filter, cursor, page, page.records(), null);
 	}
 
 	/**
@@ -220,6 +232,7 @@ public class QueueDlqEndpoint {
 	 * the end of a pause, and for the waiting records of their keys
 	 * @param includeSuperseded {@code true} to run letters of an ordered queue although
 	 * they may overwrite later records of their keys
+	 * @param kind as in a search
 	 * @return a plan, a job, or a problem
 	 */
 	@WriteOperation
@@ -231,13 +244,13 @@ public class QueueDlqEndpoint {
 			@Nullable String offsets, @Nullable String from, @Nullable String to, @Nullable String lane,
 			@Nullable SecurityContext securityContext, @Nullable String ignoreListener,
 			@Nullable String ignoreMaxMerges, @Nullable String tryFirst, @Nullable String beforeWaiting,
-			@Nullable String includeSuperseded) {
+			@Nullable String includeSuperseded, @Nullable String kind) {
 		Map<String, String> parameters = parameterMap("action", action, "dryRun", dryRun, "planId", planId, "target",
 				target, "rate", rate, "max", max, "value", value, "headers", headers, "reason", reason, "confirm",
 				confirm, "ignoreListener", ignoreListener, "ignoreMaxMerges", ignoreMaxMerges, "tryFirst", tryFirst,
 				"beforeWaiting", beforeWaiting, "includeSuperseded", includeSuperseded, "exception", exception,
 				"deadLetterReason", deadLetterReason, "header", header, "key", key, "contains", contains, "topic",
-				topic, "partition", partition, "offsets", offsets, "from", from, "to", to, "lane", lane);
+				topic, "partition", partition, "offsets", offsets, "from", from, "to", to, "lane", lane, "kind", kind);
 		return this.actions.act(queueWithLetters(id), parameters, securityContext);
 	}
 
@@ -351,9 +364,20 @@ public class QueueDlqEndpoint {
 	 * @param stoppedBy why the search ended: {@code limit}, {@code timeout},
 	 * {@code max-scan} or {@code end}
 	 * @param gaps why letters could not be compared
+	 * @param byException number of the matches by their kind; {@code null} unless they
+	 * were counted
 	 */
 	public record Found(Map<String, Object> filter, List<LetterDetail> records, long scanned, int matched,
-			boolean complete, @Nullable String nextCursor, String stoppedBy, List<String> gaps) {
+			boolean complete, @Nullable String nextCursor, String stoppedBy, List<String> gaps,
+			@Nullable Map<String, Long> byException) {
+
+		private static WebEndpointResponse<Found> of(LetterFilter filter, @Nullable String cursor, LetterPage<?> page,
+				List<LetterDetail> records, @Nullable Map<String, Long> byException) {
+			SearchProgress progress = SearchProgress.of(trimToNull(cursor), page.nextCursor(), filter.content());
+			return new WebEndpointResponse<>(new Found(filter.parsedValues(), records, page.scanned(),
+					page.records().size(), progress.isComplete(), progress.nextCursor(), page.stoppedBy().tag(),
+					progress.gaps(), byException));
+		}
 
 	}
 

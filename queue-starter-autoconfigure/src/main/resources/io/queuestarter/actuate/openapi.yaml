@@ -193,6 +193,7 @@ paths:
         - $ref: '#/components/parameters/queue'
         - { name: reason, in: query, schema: { type: string }, description: Why they were dead-lettered }
         - { name: exception, in: query, schema: { type: string }, description: "Class of the exception or its cause, with or without its package" }
+        - { name: kind, in: query, schema: { type: string }, description: "The class under which `byException` counts a letter" }
         - { name: header, in: query, schema: { type: string }, description: "`name=value`, or `name` for any value" }
         - { name: key, in: query, schema: { type: string }, description: The whole key }
         - { name: contains, in: query, schema: { type: string }, description: A part of the payload }
@@ -205,6 +206,7 @@ paths:
         - { name: resolved, in: query, schema: { type: string }, description: "`include` also finds merged and purged letters" }
         - { name: limit, in: query, schema: { type: integer }, description: Maximum number of letters in the answer }
         - { name: cursor, in: query, schema: { type: string }, description: "`nextCursor` of the last answer, or `newest` to go back from the newest letter" }
+        - { name: count, in: query, schema: { type: boolean }, description: "Whether to count the matches in `byException`, instead of listing them" }
       responses:
         '200': { description: The letters, content: { application/json: { schema: { $ref: '#/components/schemas/LetterPage' } } } }
         '401': { $ref: '#/components/responses/Denied' }
@@ -339,6 +341,7 @@ components:
         headers: { type: string, description: "New headers for a replay, one per line: `name=value` or `name: value` sets a header, `name` removes it" }
         deadLetterReason: { type: string, description: Why the letters were dead-lettered }
         exception: { type: string, description: "Class of the exception or its cause, with or without its package" }
+        kind: { type: string, description: "The class under which `byException` counts a letter" }
         header: { type: string, description: "`name=value`, or `name` for any value" }
         key: { type: string, description: The whole key }
         contains: { type: string, description: A part of the payload }
@@ -955,7 +958,7 @@ components:
       description: One page of a search for dead letters
       x-java: QueueDlqEndpoint.Found
       type: object
-      required: [filter, records, scanned, matched, complete, nextCursor, stoppedBy, gaps]
+      required: [filter, records, scanned, matched, complete, nextCursor, stoppedBy, gaps, byException]
       properties:
         filter: { type: object, additionalProperties: true, x-right: read, description: The filter as parsed }
         records: { type: array, items: { $ref: '#/components/schemas/Letter' }, x-right: read, description: The dead letters found }
@@ -964,12 +967,13 @@ components:
         complete: { type: boolean, x-right: read, description: "Whether the search reached the end of the topics, and could compare all letters" }
         nextCursor: { type: [string, 'null'], x-right: read, description: "Cursor for the next request, or null at the end" }
         stoppedBy: { type: string, x-right: read, description: "Why the search ended: `limit`, `timeout`, `max-scan` or `end`" }
+        byException: { type: [object, 'null'], additionalProperties: { type: integer, format: int64 }, x-right: read, description: "With `count`, the number of this answer's matches by their kind; otherwise null" }
         gaps: { type: array, items: { type: string }, x-right: read, description: Why letters could not be compared }
     Letter:
       description: A dead letter as shown to operators
       x-java: LetterDetail
       type: object
-      required: [topic, dlq, timestamp, resolved, origin, group, listener, lane, reason, attempts, mergeCount, exception, traceId, key, keyEncoding, headers, headersOmitted, payload, encoding, payloadSize, truncated, masked, verbatim, rootCause, outcome, decoded]
+      required: [topic, dlq, timestamp, resolved, origin, group, listener, lane, reason, attempts, mergeCount, kind, exception, traceId, key, keyEncoding, headers, headersOmitted, payload, encoding, payloadSize, truncated, masked, verbatim, rootCause, outcome, decoded]
       properties:
         topic: { type: string, x-right: read, description: Dead-letter topic }
         dlq: { type: string, x-right: read, description: "Partition and offset in that topic, such as `0@88`" }
@@ -982,6 +986,7 @@ components:
         reason: { type: [string, 'null'], x-right: read, description: Why it was dead-lettered }
         attempts: { type: integer, x-right: read, description: Number of attempts }
         mergeCount: { type: integer, x-right: read, description: How often it was merged and dead-lettered again }
+        kind: { type: string, x-right: read, description: "The class under which it is counted: that of its exception, or of the cause of a `QueueRejectException`; or `unknown`" }
         exception: { anyOf: [{ $ref: '#/components/schemas/Thrown' }, { type: 'null' }], x-right: read, description: Error of the last attempt }
         traceId: { type: [string, 'null'], x-right: read, description: Trace id of the record }
         key: { type: [string, 'null'], x-right: payloads, description: The key }
@@ -1158,7 +1163,7 @@ components:
       description: Error response of an endpoint
       x-java: Problem
       type: object
-      required: [type, title, status, detail, hint, allowed, job]
+      required: [type, title, status, detail, hint, allowed, job, parameter]
       properties:
         type: { type: string, x-right: read, description: "Kind of problem, for programs" }
         title: { type: string, x-right: read, description: "Kind of problem, for people" }
@@ -1167,6 +1172,7 @@ components:
         hint: { type: [string, 'null'], x-right: read, description: "How to fix it, or null" }
         allowed: { type: [array, 'null'], items: { type: string }, x-right: read, description: "Valid values or names, or null" }
         job: { type: [string, 'null'], x-right: read, description: "Id of the conflicting job, or null" }
+        parameter: { type: [string, 'null'], x-right: read, description: "Name of the parameter whose value is not valid, or null" }
     QueueHistory:
       description: "The chart data of a queue for the last hour, summed over all instances"
       x-java: LastHour

@@ -22,6 +22,7 @@ import io.queuestarter.internal.view.search.RecordOutcome;
  * @param reason why it was dead-lettered
  * @param attempts number of attempts
  * @param mergeCount how often it was merged and dead-lettered again
+ * @param kind the exception class under which it is counted
  * @param exception error of the last attempt
  * @param traceId trace id of the record
  * @param key the key
@@ -42,7 +43,7 @@ import io.queuestarter.internal.view.search.RecordOutcome;
  */
 public record LetterDetail(String topic, String dlq, Instant timestamp, boolean resolved, Origin origin,
 		@Nullable String group, @Nullable String listener, String lane, @Nullable String reason, int attempts,
-		int mergeCount, @Nullable Thrown exception, @Nullable String traceId, @Nullable String key,
+		int mergeCount, String kind, @Nullable Thrown exception, @Nullable String traceId, @Nullable String key,
 		@Nullable String keyEncoding, List<HeaderDetail> headers, int headersOmitted, @Nullable String payload,
 		@Nullable String encoding, int payloadSize, boolean truncated, boolean masked, boolean verbatim,
 		@Nullable Thrown rootCause, @Nullable RecordOutcome outcome, @Nullable DecodedContent decoded) {

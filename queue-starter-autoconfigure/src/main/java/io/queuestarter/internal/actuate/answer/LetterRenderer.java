@@ -96,7 +96,7 @@ public record LetterRenderer(ContentView contents, ContextRules rules) implement
 				new Origin(letter.originTopic(), letter.originPartition(), letter.originOffset(),
 						letter.originTimestamp()),
 				letter.group(), letter.listener(), this.rules.of(record.headers()).lane(), letter.reason(),
-				letter.attempts(), letter.merges(), thrown(letter, message), traceId(record), key.text(),
+				letter.attempts(), letter.merges(), letter.kind(), thrown(letter, message), traceId(record), key.text(),
 				key.encoding(), headers, omitted, hidden ? null : payload.text(), payload.encoding(),
 				(record.value() != null) ? record.value().length : -1, payload.truncated(),
 				parts.contains(Excerpt.HIDDEN) || !this.contents.shown(),

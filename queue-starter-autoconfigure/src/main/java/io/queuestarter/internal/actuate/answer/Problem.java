@@ -23,22 +23,23 @@ import io.queuestarter.internal.engine.queue.Queue;
  * @param hint how to fix it, or {@code null}
  * @param allowed valid values or names, or {@code null}
  * @param job id of the conflicting job, or {@code null}
+ * @param parameter name of the parameter whose value is not valid, or {@code null}
  */
 public record Problem(String type, String title, int status, String detail, @Nullable String hint,
-		@Nullable List<String> allowed, @Nullable String job) {
+		@Nullable List<String> allowed, @Nullable String job, @Nullable String parameter) {
 
 	private static final MimeType MEDIA_TYPE = new MimeType("application", "problem+json");
 
 	public Problem(String type, String title, int status, String detail, @Nullable String hint,
 			@Nullable List<String> allowed) {
-		this(type, title, status, detail, hint, allowed, null);
+		this(type, title, status, detail, hint, allowed, null, null);
 	}
 
 	public static Problem jobRunning(JobRunningException error) {
 		return new Problem("queue/job-running", "Another job is running", 409, String.valueOf(error.getMessage()),
 				"Wait until it ends, or cancel it with DELETE queuejobs/" + error.getJob()
 						+ ". If the instance was killed, retry after 10 seconds.",
-				null, error.getJob());
+				null, error.getJob(), null);
 	}
 
 	/** Finds the queue that a request names. */
@@ -60,7 +61,7 @@ public record Problem(String type, String title, int status, String detail, @Nul
 		return new Problem("queue/invalid-parameter", "Invalid parameter", 400,
 				value.isEmpty() ? "'" + name + "' is missing or empty; nothing was done."
 						: "'" + name + "' is '" + Text.shortened(value) + "', which is not valid; nothing was done.",
-				suggestion(value, allowed), allowed);
+				suggestion(value, allowed), allowed, null, name);
 	}
 
 	public static Problem of(String type, String title, int status, String detail, @Nullable String hint) {

@@ -36,7 +36,7 @@ public final class LetterFilter {
 	/**
 	 * Names of the conditions.
 	 */
-	public static final List<String> PARAMETERS = List.of("exception", "reason", "header", "key", "contains", "topic",
+	public static final List<String> PARAMETERS = List.of("exception", "kind", "reason", "header", "key", "contains", "topic",
 			"partition", "offsets", "from", "to", "lane");
 
 	private final ContextRules rules;
@@ -178,6 +178,7 @@ public final class LetterFilter {
 			case "exception" ->
 				add(name, trimmed, (letter) -> isNamed(letter.exception(), trimmed) || isNamed(letter.cause(), trimmed)
 						|| (trimmed.equals(DeadLetter.UNKNOWN) && letter.exception() == null));
+			case "kind" -> add(name, trimmed, (letter) -> isNamed(letter.kind(), trimmed));
 			case "reason" -> reason(trimmed);
 			case "header" -> header(value);
 			case "key", "contains" -> {
