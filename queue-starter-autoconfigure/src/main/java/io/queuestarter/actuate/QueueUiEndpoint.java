@@ -40,7 +40,7 @@ public class QueueUiEndpoint {
 
 	/**
 	 * Redirects to {@code index.html}, because the page's relative links need an address
-	 * that ends with a file name.
+	 * that ends with a file name. Only the script keeps the view that a link names.
 	 * @return a redirect
 	 */
 	@ReadOperation(produces = { HTML, CSS, SCRIPT })
@@ -50,7 +50,8 @@ public class QueueUiEndpoint {
 				<html lang="en">
 				<title>Queues</title>
 				<link rel="icon" href="data:,">
-				<meta http-equiv="refresh" content="0; url=queueui/index.html">
+				<script src="queueui/start.js"></script>
+				<meta http-equiv="refresh" content="1; url=queueui/index.html">
 				<a href="queueui/index.html">Queues</a>
 				""";
 		return answer(new ByteArrayResource(page.getBytes(StandardCharsets.UTF_8)), HTML);

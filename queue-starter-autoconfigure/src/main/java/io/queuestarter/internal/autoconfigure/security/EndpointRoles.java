@@ -76,7 +76,7 @@ public final class EndpointRoles implements OperationInvokerAdvisor {
 		};
 	}
 
-	private static Problem readRefusal() {
+	static Problem readRefusal() {
 		return refusal("Reading needs one of the roles in kafka-queue.security.read-roles or write-roles.",
 				"Log in with such a role, and with each factor that the application requires.");
 	}

@@ -175,12 +175,15 @@ public final class EndpointSecurityChain implements SecurityFilterChain, Priorit
 			requireFactors(request, own);
 			rest.doFilter(request, response);
 		}
-		else if (isRead || request.getUserPrincipal() == null || RoleCheck.lacksFactor(result)) {
+		else if (request.getUserPrincipal() == null || RoleCheck.lacksFactor(result)) {
 			// The application answers, and may ask for a login.
 			throw new AuthorizationDeniedException("A role of kafka-queue.security is needed", result);
 		}
+		else if (isRead && this.page.matches(request)) {
+			PageWithoutLogin.refuse(response);
+		}
 		else {
-			send(EndpointRoles.changeRefusal(this.roles), response);
+			send(isRead ? EndpointRoles.readRefusal() : EndpointRoles.changeRefusal(this.roles), response);
 		}
 	}
 
@@ -200,7 +203,7 @@ public final class EndpointSecurityChain implements SecurityFilterChain, Priorit
 	/** The texts are constants that need no escaping. */
 	private static void send(Problem problem, HttpServletResponse response) throws IOException {
 		String json = String.format(Locale.ROOT, """
-				{"type":"%s","title":"%s","status":%d,"detail":"%s","hint":"%s","allowed":null,"job":null}""",
+				{"type":"%s","title":"%s","status":%d,"detail":"%s","hint":"%s","allowed":null,"job":null,"parameter":null}""",
 				problem.type(), problem.title(), problem.status(), problem.detail(), problem.hint());
 		response.setStatus(problem.status());
 		response.setContentType(MediaType.APPLICATION_PROBLEM_JSON_VALUE);

@@ -1,6 +1,7 @@
 package io.queuestarter.internal.autoconfigure.security;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
 
 import jakarta.servlet.Filter;
@@ -10,6 +11,7 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import org.springframework.http.HttpHeaders;
 import org.springframework.web.util.ContentCachingResponseWrapper;
+import org.springframework.web.util.WebUtils;
 
 /**
  * Serves a static file of the page although the login has refused it, if a browser could
@@ -18,8 +20,10 @@ import org.springframework.web.util.ContentCachingResponseWrapper;
  * is one for each request.
  * <p>
  * A login can be any filter of the application, so only its answer shows what kind it is.
- * This wrapper holds that answer back. A redirect, or a request for a password, reaches
- * the browser unchanged.
+ * This wrapper holds that answer back. A request for a password reaches the browser
+ * unchanged. So does a redirect, but a browser first gets a script that notes the view of
+ * its link: only the browser knows the part after the {@code #}, and a login form loses
+ * it.
  */
 final class PageWithoutLogin extends ContentCachingResponseWrapper {
 
@@ -30,10 +34,34 @@ final class PageWithoutLogin extends ContentCachingResponseWrapper {
 	/** Other paths below the page's may belong to the application, and hold data. */
 	private static final Pattern FILE = Pattern.compile(".*/queueui(/[a-z]+\\.(html|css|js))?");
 
+	/** The page's script {@code return.js} reads the note. */
+	private static final String BEFORE_LOGIN = """
+			<script>
+			if (location.hash) sessionStorage.setItem('queueui-address', location.hash);
+			location.replace('?login' + location.hash);
+			</script>
+			<meta http-equiv="refresh" content="1; url=?login">
+			<a href="?login">Sign in</a>
+			""";
+
+	private static final String NO_ROLE = """
+			<h1>A role is missing</h1>
+			<p>You are signed in, but none of your roles may see the queues.
+			Ask for one of those in <code>kafka-queue.security.read-roles</code> or <code>write-roles</code>, and then sign in again.</p>
+			""";
+
+	/** Whether a browser opens a link, and has not noted it yet. */
+	private final boolean opensLink;
+
+	private boolean isRedirected;
+
 	private boolean hasPassedLogin;
 
-	private PageWithoutLogin(HttpServletResponse response) {
+	private PageWithoutLogin(HttpServletRequest request, HttpServletResponse response) {
 		super(response);
+		// Browsers send this header only when they navigate, also without TLS.
+		this.opensLink = request.getHeader("Upgrade-Insecure-Requests") != null 
+				&& !String.valueOf(request.getQueryString()).startsWith("login");
 	}
 
 	/** Whether a request is for a file of the page, and has no credentials. */
@@ -48,11 +76,15 @@ final class PageWithoutLogin extends ContentCachingResponseWrapper {
 	 */
 	static void serve(HttpServletRequest request, HttpServletResponse response, Filter login, FilterChain rest)
 			throws IOException, ServletException {
-		PageWithoutLogin held = new PageWithoutLogin(response);
+		PageWithoutLogin held = new PageWithoutLogin(request, response);
 		login.doFilter(request, held, (passedRequest, passedResponse) -> {
 			held.hasPassedLogin = true;
 			rest.doFilter(passedRequest, passedResponse);
 		});
+		if (held.isRedirected) {
+			write(response, SC_OK, BEFORE_LOGIN);
+			return;
+		}
 		if (response.isCommitted() || !held.leavesBrowserOut(response.getStatus())) {
 			held.copyBodyToResponse();
 			return;
@@ -62,6 +94,35 @@ final class PageWithoutLogin extends ContentCachingResponseWrapper {
 		// From this header, the page learns that it must ask for a token.
 		response.setHeader(HttpHeaders.WWW_AUTHENTICATE, "Bearer");
 		rest.doFilter(request, response);
+	}
+
+	/** Tells a user who has logged in, and so needs no token, that a role is missing. */
+	static void refuse(HttpServletResponse response) throws IOException {
+		PageWithoutLogin held = WebUtils.getNativeResponse(response, PageWithoutLogin.class);
+		if (held != null) {
+			held.hasPassedLogin = true;
+		}
+		write(response, SC_FORBIDDEN, NO_ROLE);
+	}
+
+	private static void write(HttpServletResponse response, int status, String body) throws IOException {
+		response.setStatus(status);
+		response.setContentType("text/html;charset=UTF-8");
+		response.getOutputStream().write(("""
+				<!DOCTYPE html>
+				<html lang="en">
+				<meta name="viewport" content="width=device-width, initial-scale=1">
+				<title>Queues</title>
+				<link rel="icon" href="data:,">
+				""" + body).getBytes(StandardCharsets.UTF_8));
+	}
+
+	@Override
+	public void sendRedirect(String location) throws IOException {
+		this.isRedirected = this.opensLink && !this.hasPassedLogin;
+		if (!this.isRedirected) {
+			super.sendRedirect(location);
+		}
 	}
 
 	private boolean leavesBrowserOut(int status) {
