@@ -16,6 +16,7 @@ type KeyPlan = Schemas['KeyPlan'];
 type Letter = Schemas['Letter'];
 type LetterHeader = Schemas['LetterHeader'];
 type LetterOverview = Schemas['LetterOverview'];
+type LetterPage = Schemas['LetterPage'];
 type Limit = Schemas['Limit'];
 type OpenRecord = Schemas['OpenRecord'];
 type Outbox = Schemas['Outbox'];

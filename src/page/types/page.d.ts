@@ -16,8 +16,11 @@ interface Rights extends Omit<ContentRights, 'anonymous'> { control: boolean; le
 /** A search in a queue, by its parameters or the name of a list. */
 interface RecordQuery { id: string; list?: string; query?: Record<string, string>; none?: string; isByDueTime?: boolean }
 
-/** An action on the dead letters of a queue, with its filter in words, and what to show below the ended job. */
-interface PlanRequest { id: string; request: Record<string, string>; chosen: string; isPicked?: boolean; atEnd?: Content }
+/** An action on the dead letters of a queue, with its filter in words. */
+interface PlanRequest { id: string; request: Record<string, string>; chosen: string; isPicked?: boolean }
+
+/** The payload and the headers of an unsent edit. */
+type Draft = [string, string];
 
 /** The fields of a search for dead letters, and the cursors of its pages so far. */
 interface ListState { typed: Record<string, string>; cursors: string[] }

@@ -111,7 +111,9 @@ abstract class BrowserVisits {
 	/** Runs a visit, after which the console must be empty. */
 	void visit(String address, @Nullable String user, Consumer<Page> visitor) {
 		this.errors.clear();
-		Browser.NewPageOptions options = new Browser.NewPageOptions().setViewportSize(1200, 800);
+		Browser.NewPageOptions options = new Browser.NewPageOptions().setViewportSize(1200, 800)
+			// Far from UTC, so that a time of the server stands out.
+			.setTimezoneId("Asia/Kolkata");
 		if (user != null) {
 			options.setHttpCredentials(user, user);
 		}

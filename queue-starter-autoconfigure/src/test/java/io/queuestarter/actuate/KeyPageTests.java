@@ -96,11 +96,11 @@ class KeyPageTests extends BrowserVisits {
 				sees(page, "2 failing keys, with 30 records.");
 				look(page, "keys-all");
 				button(page, "Skip all failing keys").click();
-				sees(page, "Queue charges: 2 failing keys, with an estimated 30 records.");
+				sees(page, "2 failing keys, with an estimated 30 records.");
 				look(page, "keys-all-plan");
 				page.getByLabel("Reason").fill("INC-7");
 				confirm(page, "Skip all failing keys");
-				sees(page, "Skipped 2 failing keys.");
+				sees(page, "Skipped 30 records of failing keys.");
 			});
 
 			assertThat(second.bean(Ledger.class).audited).singleElement()

@@ -2,6 +2,7 @@ package io.queuestarter.actuate;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 
@@ -15,6 +16,8 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.security.config.Customizer;
 import org.springframework.security.config.annotation.web.builders.HttpSecurity;
 import org.springframework.security.core.authority.AuthorityUtils;
+import org.springframework.security.core.userdetails.User;
+import org.springframework.security.core.userdetails.UserDetailsService;
 import org.springframework.security.oauth2.core.DefaultOAuth2AuthenticatedPrincipal;
 import org.springframework.security.oauth2.server.resource.introspection.BadOpaqueTokenException;
 import org.springframework.security.web.SecurityFilterChain;
@@ -24,6 +27,7 @@ import io.queuestarter.testkit.Balancer;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.Checkout;
+import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.Variant;
 
@@ -71,6 +75,63 @@ class LoginPageTests extends BrowserVisits {
 			assertThat(second.log().texts(Level.INFO))
 				.containsExactly("The page for operators is at /billing/actuator/queueui on port " + port(second));
 		}
+	}
+
+	@Test
+	void linkAndUnsentEditSurviveTheLoginForm() {
+		this.refusals = "40[134]";
+		Broker.send(this.topic, "order-1", "bad");
+		try (QueueApp app = secured(FormAndTokens.class).with("kafka-queue.security.write-roles", "OPS").start()) {
+			String place = this.topic + "-dlq-" + DeadLetter.awaitOne(this.topic).record().partition() + "@0";
+			String address = "http://localhost:" + port(app) + "/actuator/queueui#/letter/charges/" + place;
+			visit(address, null, (page) -> {
+				logIn(page, "guest");
+				sees(page, "none of your roles may see the queues");
+				PlaywrightAssertions.assertThat(page.getByLabel("Access token")).hasCount(0);
+			});
+			visit(address, null, (page) -> {
+				logIn(page, "ops");
+				button(page, "Edit and replay").click();
+				page.getByLabel("New payload").fill("mended");
+				page.context().clearCookies();
+				button(page, "Show the plan").click();
+				PlaywrightAssertions.assertThat(page.locator("#expired")).containsText("Your session has expired.");
+				PlaywrightAssertions.assertThat(page.getByLabel("Access token")).hasCount(0);
+				look(page, "expired");
+				button(page, "Sign in again").click();
+				logIn(page, "ops");
+				PlaywrightAssertions.assertThat(page.getByLabel("New payload")).hasValue("mended");
+				assertThat(page.evaluate("sessionStorage.length + location.search")).isEqualTo("0");
+				button(page, "Show the plan").click();
+				page.getByLabel("Reason, for").fill("INC-7");
+				button(page, "Replay 1").click();
+				sees(page, "edited version processed");
+			});
+			assertThat(app.bean(Checkout.class).processed).containsExactly("mended");
+		}
+	}
+
+	@Test
+	@Variant(of = "linkAndUnsentEditSurviveTheLoginForm")
+	void linkSurvivesTheFormOfOwnRulesAndAViewThatCannotLoadNamesTheSession() {
+		this.refusals = "40[134]";
+		try (QueueApp app = secured(FormAndTokens.class).start()) {
+			visit("http://localhost:" + port(app) + "/actuator/queueui/index.html#/jobs", null, (page) -> {
+				logIn(page, "guest");
+				sees(page, "No jobs.");
+				page.context().clearCookies();
+				link(page, "Setup").click();
+				button(page, "Sign in again").click();
+				logIn(page, "guest");
+				sees(page, "Retry and delete dead letters");
+			});
+		}
+	}
+
+	private static void logIn(Page page, String user) {
+		page.locator("#username").fill(user);
+		page.locator("#password").fill(user);
+		page.keyboard().press("Enter");
 	}
 
 	@Test
@@ -147,6 +208,32 @@ class LoginPageTests extends BrowserVisits {
 					}
 					return new DefaultOAuth2AuthenticatedPrincipal(Map.of("sub", token),
 							AuthorityUtils.createAuthorityList("SCOPE_" + token));
+				})))
+				.build();
+		}
+
+	}
+
+	/** Each user has its name as password and role. No token is valid. */
+	static class FormAndTokens {
+
+		@Bean
+		UserDetailsService users() {
+			return (name) -> User.withUsername(name)
+				.password("{noop}" + name)
+				.roles(name.toUpperCase(Locale.ROOT))
+				.build();
+		}
+
+		@Bean
+		SecurityFilterChain chain(HttpSecurity http) throws Exception {
+			return http
+				.authorizeHttpRequests(
+						(requests) -> requests.requestMatchers("/favicon.ico", "/error").permitAll().anyRequest().authenticated())
+				.formLogin(Customizer.withDefaults())
+				.csrf((csrf) -> csrf.csrfTokenRepository(new CookieCsrfTokenRepository()))
+				.oauth2ResourceServer((server) -> server.opaqueToken((tokens) -> tokens.introspector((token) -> {
+					throw new BadOpaqueTokenException("Unknown");
 				})))
 				.build();
 		}

@@ -2,6 +2,7 @@
 
 import { withCsrfToken } from './csrf.js';
 import { offerLogin, withLogin } from './login.js';
+import { textOf } from './problems.js';
 
 // The second type asks an instance of release 7 behind the same balancer for the documented JSON.
 const ACCEPT = 'application/json, application/vnd.queue-starter.page';
@@ -17,8 +18,7 @@ export class Failure extends Error {
    * @param {Partial<Problem>} problem
    */
   constructor(code, endpoint, isRead, problem) {
-    super(problem.type?.startsWith('queue/') ? [problem.detail, problem.hint, code === 400 && problem.allowed && `Allowed: ${problem.allowed.join('; ')}.`].filter(Boolean).join(' ')
-      : reason(code, endpoint, isRead));
+    super(problem.type?.startsWith('queue/') ? textOf(problem) : reason(code, endpoint, isRead));
     this.code = code;
     this.allowed = problem.allowed;
   }
@@ -34,7 +34,6 @@ export class Failure extends Error {
 function reason(code, endpoint, isRead) {
   switch (code) {
     case 400: case 414: case 431: return `The server refused the request with status ${code}. Is your text too long?`;
-    case 401: return 'Please sign in again.';
     case 403: return isRead ? 'You may not see this.' : 'You may not do this. If you should, see the page Setup.';
     case 404: return endpoint ? `The endpoint '${endpoint}' is not exposed. See the page Setup.` : 'No instance reports on this queue or partition.';
     case 405: return `The endpoint '${endpoint || 'queues'}' is read-only. See the page Setup.`;
@@ -49,7 +48,8 @@ function reason(code, endpoint, isRead) {
  */
 function request(parts, options, query = {}) {
   const address = ['../' + parts.map(encodeURIComponent).join('/'), String(new URLSearchParams(query))].filter(Boolean).join('?');
-  const send = (csrf = {}) => withLogin((login) => fetch(address, { ...options, headers: { Accept: ACCEPT, ...options.headers, ...login, ...csrf } }));
+  // A redirect leads to a login, often on a host that the page may not ask.
+  const send = (csrf = {}) => withLogin((login) => fetch(address, { redirect: 'manual', ...options, headers: { Accept: ACCEPT, ...options.headers, ...login, ...csrf } }));
   return options.method ? withCsrfToken(send) : send();
 }
 
@@ -61,14 +61,15 @@ function request(parts, options, query = {}) {
 async function answer(parts, response, isRead) {
   const text = await response.text();
   const json = text.startsWith('{') ? JSON.parse(text) : {};
-  const needsLogin = response.status === 401 || (response.status === 403 && isRead && !json.type?.startsWith('queue/'));
-  const detail = needsLogin && await offerLogin(response);
-  if (detail) {
-    throw new Failure(response.status, parts[0], isRead, { type: 'queue/token', detail });
+  const status = response.type === 'opaqueredirect' ? 401 : response.status;
+  // Whoever may not read 'queues' can use no view.
+  const lacksRole = status === 403 && isRead && parts[0] === 'queues' && (json.type === 'queue/role-missing' || !json.type?.startsWith('queue/'));
+  if (status === 401 || lacksRole) {
+    throw new Failure(status, parts[0], isRead, { type: 'queue/login', detail: await offerLogin(response), hint: json.type === 'queue/role-missing' ? json.detail : null });
   }
-  if (response.redirected || !response.ok) {
+  if (!response.ok) {
     // The endpoint 'queues' answers 404 for what it does not know.
-    throw new Failure(response.redirected ? 401 : response.status, parts[0] === 'queues' && parts.length > 1 ? '' : parts[0], isRead, json);
+    throw new Failure(status, parts[0] === 'queues' && parts.length > 1 ? '' : parts[0], isRead, json);
   }
   return json;
 }
@@ -120,7 +121,7 @@ async function post(parts, body, options) {
  */
 export async function tryAction(parts) {
   // With this header, Spring Security asks for no password if it refuses.
-  const response = await post(parts, { action: 'check' }, { redirect: 'manual', headers: { ...JSON_BODY, 'X-Requested-With': 'XMLHttpRequest' } });
+  const response = await post(parts, { action: 'check' }, { headers: { ...JSON_BODY, 'X-Requested-With': 'XMLHttpRequest' } });
   /** @type {Partial<Problem>} */
   const problem = response.status === 403 ? await response.json().catch(() => ({})) : {};
   return { status: response.type === 'opaqueredirect' ? 401 : response.status, missing: problem.type === 'queue/role-missing' ? problem.hint ?? undefined : undefined };

@@ -2,8 +2,9 @@
 
 import { act, ask, say } from './actions.js';
 import { explain, get, send } from './api.js';
-import { h, quiet, select, table } from './dom.js';
-import { keyName } from './parts.js';
+import { facts, h, quiet, select, table } from './dom.js';
+import { endKey, endTenant, kindsOf } from './endings.js';
+import { inPageWords } from './problems.js';
 import { may } from './rights.js';
 import { exactly, number, some, time } from './words.js';
 
@@ -15,9 +16,10 @@ import { exactly, number, some, time } from './words.js';
  */
 export async function command(parts, body, done) {
   say('Waiting for the instances ...');
-  /** @type {{ command: { carriedOut: boolean, detail: string } }} */
+  /** @type {{ command: CommandResult }} */
   const { command: result } = await send(['queues', ...parts], body);
-  return `${result.carriedOut ? done : 'Not confirmed yet'}. ${result.detail}`;
+  const ended = typeof result.ended === 'number' ? ` It had ended ${result.atLeast ? 'at least ' : ''}${some(result.ended, 'record')}.` : '';
+  return `${result.carriedOut ? done : 'Not confirmed'}.${ended} ${inPageWords(result.detail)}`;
 }
 
 /**
@@ -39,11 +41,12 @@ export function pause(id, pauses, target) {
   const what = target || 'the queue';
   /** @type {Record<string, string>} */
   const place = target ? { target } : {};
+  // Both buttons have one id, so that the focus stays.
   if (pauses.some((each) => each.target === target)) {
-    return h('button', { id: 'resume-' + target, className: 'go', onclick: () => act(() => command([id], { action: 'resume', ...place }, 'Resumed ' + what)) }, 'Resume ' + what);
+    return h('button', { id: 'pause-' + target, className: 'go', onclick: () => act(() => command([id], { action: 'resume', ...place }, 'Resumed ' + what)) }, 'Resume ' + what);
   }
   return h('button', { id: 'pause-' + target, onclick: () => act(async () => {
-    const given = await ask(`Pause ${what} on all instances? Records in flight finish, and no others start.`, 'Pause', { duration: lasting('until I resume it') });
+    const given = await ask(id, `Pause ${what} on all instances? Records in flight finish, and no others start.`, 'Pause', { duration: lasting('until I resume it') });
     return given ? command([id], { action: 'pause', ...place, ...given }, 'Paused ' + what) : '';
   }) }, 'Pause ' + what);
 }
@@ -55,7 +58,7 @@ export function pause(id, pauses, target) {
 export function giveUp(id, waiting) {
   return may(id).letters && h('div', { className: 'panel' }, h('p', {}, `Waiting for the end of the outage: ${some(waiting, 'record')}. Dead-letter them only if the records themselves are bad.`),
     h('button', { id: 'give-up', className: 'danger', onclick: () => act(async () => {
-      const given = await ask('The waiting records of all instances are dead-lettered.', 'Dead-letter');
+      const given = await ask(id, `Dead-letter the records that wait for the end of the outage, on all instances? Now: ${some(waiting, 'record')}.`, 'Dead-letter');
       if (!given) {
         return '';
       }
@@ -74,7 +77,7 @@ const LIMITS = { 'max-in-flight': ['Records in flight, per instance', '50'], rat
   'fresh-first': ['New records go before a backlog older than', '1m, on or off'] };
 
 /**
- * @param {Limit} limit
+ * @param {Pick<Limit, 'setting'>} limit
  * @param {string | null | undefined} value
  */
 function valueOf(limit, value) {
@@ -97,7 +100,7 @@ function valueOf(limit, value) {
 /**
  * Shows how the endpoint understands what is typed. The change can be confirmed only after that.
  * @param {string} id
- * @param {Limit} limit
+ * @param {Pick<Limit, 'setting' | 'value'>} limit
  * @param {HTMLInputElement} input
  * @param {HTMLButtonElement} confirm
  */
@@ -133,7 +136,7 @@ export function limits(id, all) {
     const { change } = limit;
     const edit = h('button', { id: `change-${limit.lane}-${limit.setting}`, ariaLabel: 'Change: ' + what, onclick: () => act(async () => {
       const input = h('input', { required: true, placeholder: example });
-      const given = await ask(`${what}: change it on all instances?`, 'Change',
+      const given = await ask(id, `${what}: change it on all instances?`, 'Change',
         { value: ['New value', input], duration: lasting('until I reset it') }, (confirm) => understood(id, limit, input, confirm));
       return given ? command([id, limit.setting], { ...place, ...given }, 'Changed') : '';
     }) }, 'Change');
@@ -141,7 +144,7 @@ export function limits(id, all) {
       onclick: () => act(() => command([id, limit.setting], { ...place, value: 'configured' }, 'Reset')) }, 'Reset');
     return [what, h('span', { className: limit.value === limit.configured ? '' : 'changed' }, valueOf(limit, limit.value)), valueOf(limit, limit.configured),
       change ? `by ${change.by}${change.until ? ' until ' + time(change.until) : ''}: ${change.reason}` : limit.value !== limit.configured && quiet('for the whole queue'), may(id).control && [edit, ' ', reset]];
-  }));
+  }), '', all.map(({ lane, setting }) => `${lane}-${setting}`));
 }
 
 const RECORD_ACTIONS = [
@@ -149,81 +152,6 @@ const RECORD_ACTIONS = [
   ['dead-letter', 'Dead-letter', 'Dead-lettered', 'It goes to the dead-letter topic, from where it can be retried. A running handler may still finish its work.'],
   ['skip', 'Skip', 'Skipped', 'It is not processed again, and no dead letter is written. A running handler may still finish its work.']
 ];
-
-const KEY_ACTIONS = [
-  ['dead-letter-key', 'Dead-letter the key', 'Dead-lettered', 'They go to the dead-letter topic in their order, from where they can be retried.'],
-  ['skip-key', 'Skip the key', 'Skipped', 'They are not processed, and no dead letters are written.']
-];
-
-/** Each row ends with the action on one key, which says whether this one is possible. */
-const FAILING_KEY_ACTIONS = KEY_ACTIONS.map(([action, label, done, effect]) =>
-  [action.replace('-key', '-failing-keys'), label.replace('the key', 'all failing keys'), done, effect, action]);
-
-/**
- * Shows the plan of an action on a key, and executes it.
- * @param {string} id
- * @param {string} target the key's first record
- * @param {string[]} kind a row of KEY_ACTIONS
- */
-async function actOnKey(id, target, [action, label, done, effect]) {
-  say('Counting the records of the key ...');
-  /** @type {{ command: CommandResult }} */
-  const { command: { plan } } = await send(['queues', id], { action, target });
-  say('');
-  if (!plan) {
-    return '';
-  }
-  const records = (plan.estimated ? 'an estimated ' : '') + some(plan.records, 'record');
-  const facts = { Key: keyName(plan), Partition: plan.partition, ...(plan.lane !== 'default' && { Lane: plan.lane }), Offsets: `${plan.firstOffset} to ${plan.lastOffset}` };
-  const given = await ask([h('p', {}, h('strong', {}, `${label}: ${records}. `), effect, ' Later records of the key then run, after this gap. A running handler may still finish its work.'),
-    h('dl', { className: 'facts', id: 'key-plan' }, Object.entries(facts).map(([name, fact]) => h('div', {}, h('dt', {}, name), h('dd', { className: 'long' }, fact))))], label);
-  return given ? command([id], { action, planId: plan.planId, ...given }, `${done} ${records}`) : '';
-}
-
-/**
- * Shows the plan of an action on all failing keys, and executes it.
- * @param {string} id
- * @param {string[]} kind a row of FAILING_KEY_ACTIONS
- */
-async function actOnFailingKeys(id, [action, label, done, effect]) {
-  say('Counting the failing keys on all instances ...');
-  /** @type {{ command: CommandResult }} */
-  const { command: { plan } } = await send(['queues', id], { action });
-  say('');
-  if (!plan?.keys) {
-    return 'No key fails at a record of a source topic.';
-  }
-  const keys = some(plan.keys, 'failing key');
-  const given = await ask([h('p', {}, h('strong', {}, `Queue ${id}: ${keys}, with an estimated ${some(plan.records, 'record')}. `), effect),
-    h('p', {}, 'This also covers their records that have not been read yet, which the estimate may leave out. Keys that begin to fail from now on are left alone. Records that are sent from now on run, after this gap.')], label);
-  return given ? command([id], { action, planId: plan.planId, ...given }, `${done} ${keys}`) : '';
-}
-
-const TENANT_ACTIONS = [
-  ['dead-letter-tenant', 'Dead-letter', 'Dead-lettered', 'They go to the dead-letter topic, from where they can be retried.'],
-  ['skip-tenant', 'Skip', 'Skipped', 'They are not processed, and no dead letters are written.']
-];
-
-/**
- * Shows the plan of an action on the records of a tenant, and executes it.
- * @param {string} id
- * @param {string} tenant
- * @param {string} what the tenant in words
- * @param {string[]} kind a row of TENANT_ACTIONS
- */
-async function actOnTenant(id, tenant, what, [action, label, done, effect]) {
-  say('Counting the records of the tenant ...');
-  /** @type {{ command: CommandResult }} */
-  const { command: { plan } } = await send(['queues', id], { action, tenant });
-  say('');
-  if (!plan) {
-    return '';
-  }
-  const records = `${plan.estimated ? 'an estimated ' : ''}${some(plan.records, 'record')} of ${what}`;
-  const given = await ask([h('p', { id: 'tenant-plan' }, h('strong', {}, `${label} ${records}? `), effect),
-    h('p', {}, 'This covers all its unfinished records in all lanes, also those that are scheduled for later. An estimate may leave out many. Records that are sent from now on are left alone. A running handler may still finish its work.')], label);
-  return given ? command([id], { action, planId: plan.planId, ...given }, `${done} ${records}`) : '';
-}
 
 /**
  * The buttons for a tenant.
@@ -239,58 +167,51 @@ export function tenantControls(id, tenant, { actions, rate }, place) {
    * @param {string} label
    * @param {() => Promise<string>} run
    */
-  const button = (action, label, run) => actions.includes(action) && h('button', { id: `${action}-tenant-${place}`, ariaLabel: `${label}: ${what}`,
+  const button = (action, label, run) => actions.includes(action) && h('button', { id: `${action === 'resume' ? 'pause' : action}-tenant-${place}`, ariaLabel: `${label}: ${what}`,
     className: action === 'skip-tenant' ? 'danger' : action === 'resume' ? 'go' : '', onclick: () => act(run) }, label);
   return may(id).control && actions.length > 0 && h('div', { className: 'buttons' },
     button('pause', 'Pause', async () => {
-      const given = await ask(`Pause ${what} on all instances? Its records in flight finish, and no others start.`, 'Pause', { duration: lasting('until I resume it') });
+      const given = await ask(id, `Pause ${what} on all instances? Its records in flight finish, and no others start.`, 'Pause', { duration: lasting('until I resume it') });
       return given ? command([id], { action: 'pause', tenant, ...given }, 'Paused ' + what) : '';
     }),
     button('resume', 'Resume', () => command([id], { action: 'resume', tenant }, 'Resumed ' + what)),
     button('rate', 'Set rate', async () => {
-      const given = await ask(`Limit ${what} on all instances together? Now: ${rate ?? 'no limit'}.`, 'Set rate',
-        { value: ['New rate', h('input', { required: true, placeholder: '50, 30/m or 1000/h' })], duration: lasting('until I reset it') });
+      const input = h('input', { required: true, placeholder: '50, 30/m or 1000/h' });
+      const given = await ask(id, `Limit ${what} on all instances together?`, 'Set rate',
+        { value: ['New rate', input], duration: lasting('until I reset it') }, (confirm) => understood(id, { setting: 'rate', value: rate }, input, confirm));
       return given ? command([id, 'rate'], { tenant, ...given }, 'Limited ' + what) : '';
     }),
     button('reset-rate', 'Reset rate', () => command([id, 'rate'], { tenant, value: 'configured' }, 'Reset the rate of ' + what)),
-    TENANT_ACTIONS.map((kind) => button(kind[0], kind[1], () => actOnTenant(id, tenant, what, kind))),
+    kindsOf('tenant', '').map((kind) => button(kind.action, kind.label, () => endTenant(id, tenant, what, kind))),
     button('cancel-tenant', 'Stop ending its records', async () => {
-      const given = await ask(`Stop ending the records of ${what}? Its remaining records then run.`, 'Stop');
+      const given = await ask(id, `Stop ending the records of ${what}? Its remaining records then run.`, 'Stop');
       return given ? command([id], { action: 'cancel-tenant', tenant, ...given }, 'Stopped') : '';
     }));
 }
-
-/**
- * The buttons for all failing keys of a queue.
- * @param {string} id
- * @param {KeyList} found
- */
-export const failingKeyControls = (id, { keys, failing }) => may(id).control && failing > 1 && h('p', { className: 'buttons' },
-  FAILING_KEY_ACTIONS.filter((kind) => keys.some(({ actions }) => actions.includes(kind[4]))).map((kind) =>
-    h('button', { id: kind[0], className: kind[4] === 'skip-key' ? 'danger' : '', onclick: () => act(() => actOnFailingKeys(id, kind)) }, kind[1])));
 
 /**
  * The buttons for an unfinished record, and for the key that it is the first of.
  * @param {string} id
  * @param {string} target
  * @param {string[]} actions those that would have an effect
+ * @param {() => Record<string, Content>} known what tells the record from others, such as its key
  * @param {string} keyTarget the key's first record in the source partition
  */
-export const recordControls = (id, target, actions, keyTarget = target) => may(id).control && actions.length > 0 && h('div', { className: 'buttons' },
+export const recordControls = (id, target, actions, known, keyTarget = target) => may(id).control && actions.length > 0 && h('div', { className: 'buttons' },
   RECORD_ACTIONS.filter(([action]) => actions.includes(action)).map(([action, label, done, effect]) =>
     h('button', { id: `${action}-${target}`, className: action === 'skip' ? 'danger' : '', onclick: () => act(async () => {
-      const given = await ask(`${label} ${target}? ${effect}`, label);
+      const given = await ask(id, [h('p', {}, h('strong', {}, `${label} ${target}? `), effect), facts(known())], label);
       return given ? command([id], { action, target, ...given }, `${done} ${target}`) : '';
     }) }, label)),
-  KEY_ACTIONS.filter(([action]) => actions.includes(action)).map((kind) =>
-    h('button', { id: `${kind[0]}-${target}`, className: kind[0] === 'skip-key' ? 'danger' : '', onclick: () => act(() => actOnKey(id, keyTarget, kind)) }, kind[1])));
+  kindsOf('key', ' the key').filter(({ action }) => actions.includes(action)).map((kind) =>
+    h('button', { id: `${kind.action}-${target}`, className: kind.skips ? 'danger' : '', onclick: () => act(() => endKey(id, keyTarget, kind)) }, kind.label)));
 
 /**
  * @param {string} id
  * @param {string} target the record of a stuck call
  */
 export const freeKey = (id, target) => may(id).control && h('button', { id: 'free-' + target, className: 'danger', onclick: () => act(async () => {
-  const given = await ask(`Skip ${target}, and free its key? Unless it is a dead letter already, the record is lost. Its call may still overwrite later records.`, 'Skip');
+  const given = await ask(id, `Skip ${target}, and free its key? Unless it is a dead letter already, the record is lost. Its call may still overwrite later records.`, 'Skip');
   return given ? command([id], { action: 'skip', target, ...given }, `Skipped ${target}`) : '';
 }) }, 'Skip');
 
@@ -300,7 +221,7 @@ export const freeKey = (id, target) => may(id).control && h('button', { id: 'fre
  * @param {boolean} running whether it continues; otherwise only its notice is removed
  */
 export const cancelKey = (id, target, running) => may(id).control && h('button', { id: 'cancel-key-' + target, onclick: () => act(async () => {
-  const given = await (running ? ask(`Stop the action on ${target}? The remaining records then run.`, 'Stop') : ask('Remove this notice?', 'Remove'));
+  const given = await (running ? ask(id, `Stop the action on ${target}? The remaining records then run.`, 'Stop') : ask(id, `Remove the notice about ${target}?`, 'Remove'));
   return given ? command([id], { action: 'cancel-key', target, ...given }, running ? 'Stopped' : 'Removed') : '';
 }) }, running ? 'Stop' : 'Remove');
 
@@ -309,7 +230,7 @@ export const cancelKey = (id, target, running) => may(id).control && h('button',
  * @param {() => void} done
  */
 export const retryAll = (id, done) => may(id).control && h('button', { id: 'retry-all', className: 'go', onclick: () => act(async () => {
-  const given = await ask('End the retry delay of all failed records, on all instances? Each uses up an attempt, so do it only if the cause is gone. '
+  const given = await ask(id, 'End the retry delay of all failed records, on all instances? Each uses up an attempt, so do it only if the cause is gone. '
     + 'Rate limits, pauses and scheduled times still apply.', 'Retry all now');
   return given ? command([id], { action: 'retry-all', ...given }, 'The records are retried').finally(done) : '';
 }) }, 'Retry all now');

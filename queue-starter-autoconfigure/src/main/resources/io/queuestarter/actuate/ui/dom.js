@@ -1,5 +1,6 @@
 // Builds elements. All values become text nodes, never markup.
 
+import { markFocus } from './focus.js';
 import { readable } from './words.js';
 
 /**
@@ -28,21 +29,18 @@ function nodes(content) {
 }
 
 /**
- * Replaces the content of an element. Elements with an id keep the focus, and stay unfolded.
+ * Replaces the content of an element. The focus keeps its place, and elements with an id stay unfolded.
  * @param {HTMLElement} parent
  * @param {...Content} children
  */
 export function show(parent, ...children) {
-  const focused = document.activeElement?.id;
+  const restoreFocus = markFocus();
   const unfolded = new Set([...parent.querySelectorAll('details[open][id]')].map((details) => details.id));
   parent.replaceChildren(...nodes(children));
   parent.querySelectorAll('details').forEach((details) => {
     details.open ||= unfolded.has(details.id);
   });
-  const again = focused ? document.getElementById(focused) : null;
-  if (again !== document.activeElement) {
-    again?.focus({ preventScroll: true });
-  }
+  restoreFocus();
 }
 
 /** @param {...Content} children */
@@ -54,21 +52,40 @@ export const quiet = (...children) => h('p', { className: 'quiet' }, children);
  * @param {string[]} all its columns; a last one named 'Control' is left out if it is empty
  * @param {Content[][]} rows
  * @param {string} empty shown instead of a table without rows
+ * @param {string[]} ids of the rows. A row with an id never gets lower than it was, so that those below it stay put
  */
-export function table(caption, all, rows, empty = '') {
+export function table(caption, all, rows, empty = '', ids = []) {
   const columns = all.at(-1) === 'Control' && !rows.some((row) => row[all.length - 1]) ? all.slice(0, -1) : all;
   if (rows.length === 0) {
     return quiet(empty);
   }
-  const head = columns.map((column) => h('th', { scope: 'col', className: column.startsWith('#') ? 'number' : '' }, column.replace('#', '')));
+  const head = columns.map((column) => h('th', { scope: 'col', className: column.startsWith('#') ? 'number' : column === 'Control' ? 'control' : '' }, column.replace('#', '')));
   const body = rows.map((row) => h('tr', {}, columns.map((column, index) => {
     const cell = h('td', { className: column.startsWith('#') ? 'number' : 'wrap' }, row[index]);
     // Narrow screens show the name of the column beside the value.
     cell.dataset.column = column.replace('#', '');
     return cell;
   })));
+  ids.forEach((id, index) => keepHeight(Object.assign(body[index], { id: `${caption}-${id}` })));
   return h('div', { className: 'table' }, h('table', { ariaLabel: caption }, h('thead', {}, h('tr', {}, head)), h('tbody', {}, body)));
 }
+
+/** @param {HTMLElement} row a replacement for the one with its id */
+function keepHeight(row) {
+  const old = document.getElementById(row.id);
+  row.dataset.width = String(innerWidth);
+  if (old?.dataset.width === row.dataset.width) {
+    row.style.setProperty('--least', old.querySelector('details[open]') ? old.style.getPropertyValue('--least') : old.getBoundingClientRect().height + 'px');
+  }
+}
+
+/**
+ * Names and their values. Those without a value are left out.
+ * @param {Record<string, Content>} all
+ * @param {Partial<HTMLElement>} properties
+ */
+export const facts = (all, properties = {}) => h('dl', { className: 'facts', ...properties },
+  Object.entries(all).map(([name, fact]) => fact && h('div', {}, h('dt', {}, name), h('dd', {}, fact))));
 
 /**
  * A bar of parts, each with a class and a size.

@@ -2,11 +2,14 @@
 
 import { act, say } from './actions.js';
 import { get, send } from './api.js';
-import { bar, h, quiet, show, table } from './dom.js';
+import { h, link, quiet, show, table } from './dom.js';
+import { inWords } from './filter.js';
+import { nameOf, progressOf, resultOf } from './job.js';
 import { missing } from './parts.js';
-import { nameOf, resultOf } from './plans.js';
+import { inPageWords } from './problems.js';
 import { allows, statusOf } from './rights.js';
-import { duration, number, plain, time, upTo } from './words.js';
+import { steady } from './steady.js';
+import { plain, time, upTo } from './words.js';
 
 /**
  * @param {Job} job
@@ -14,7 +17,7 @@ import { duration, number, plain, time, upTo } from './words.js';
  */
 function control(job, label) {
   const action = label.toLowerCase();
-  return h('button', { id: `${action}-${job.id}`, onclick: () => act(async () => {
+  return h('button', { id: `${action === 'resume' ? 'pause' : action}-${job.id}`, onclick: () => act(async () => {
     say('Waiting for the instance ...');
     await send(['queuejobs', job.id], action === 'cancel' ? null : { action });
     return `Job ${job.id}: ${action} requested.`;
@@ -23,10 +26,9 @@ function control(job, label) {
 
 /** @param {Job} job */
 async function row(job) {
-  return [[`${nameOf(job)} ${job.queue}`, quiet('on ' + job.instance)], time(job.created),
-    [plain(job.status), job.waitsFor && quiet('Waits for ' + job.waitsFor), job.lastError && h('p', { className: 'bad' }, job.lastError)],
-    [bar(`${number(job.scanned)} of ${number(job.toScan)} read`, [['done', job.scanned], ['rest', job.toScan - job.scanned]]), job.status === 'RUNNING' && job.eta && quiet(duration(job.eta) + ' left')],
-    await resultOf(job), [job.by, job.reason].filter(Boolean).join(': '),
+  return [[nameOf(job.action) + ' ', h('a', { href: link('letters', job.queue) }, job.queue), h('p', {}, inWords(job.filter)), quiet('on ' + job.instance)], time(job.created),
+    [plain(job.status), job.waitsFor && quiet('Waits for ' + inPageWords(job.waitsFor)), job.lastError && h('p', { className: 'bad' }, inPageWords(job.lastError))],
+    progressOf(job), await resultOf(job), [job.by, job.reason].filter(Boolean).join(': '),
     !job.ended && allows(await statusOf('queuejobs', job.id)) && h('div', { className: 'buttons' }, control(job, job.status === 'PAUSED' ? 'Resume' : 'Pause'), control(job, 'Cancel'))];
 }
 
@@ -36,8 +38,11 @@ export function jobs() {
   return { content: [h('h1', {}, 'Jobs'), body, quiet('Endpoints, settings and the audit log call a retry of dead letters "merge", and a deletion "purge".')], update: async () => {
     /** @type {{ jobs: Job[], age: string, problem?: string | null }} */
     const list = await get(['queuejobs']);
+    const rows = await Promise.all(list.jobs.map(row));
+    await steady();
     show(body, missing(list.problem),
-      table('Jobs', ['Job', 'Since', 'State', 'Progress', 'Result', 'By', 'Control'], await Promise.all(list.jobs.map(row)), list.problem ? 'This instance has no jobs.' : 'No jobs. One starts when somebody retries or deletes dead letters.'),
+      table('Jobs', ['Job', 'Since', 'State', 'Progress', 'Result', 'By', 'Control'], rows, list.problem ? 'This instance has no jobs.' : 'No jobs. One starts when somebody retries or deletes dead letters.',
+        list.jobs.map((job) => job.id)),
       list.jobs.some((job) => !job.ended) && quiet(upTo(list.age)));
   } };
 }

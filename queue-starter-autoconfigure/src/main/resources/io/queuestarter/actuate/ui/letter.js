@@ -2,12 +2,14 @@
 
 import { say } from './actions.js';
 import { explain, Failure, send } from './api.js';
-import { h, link, quiet, show, table } from './dom.js';
+import { facts, h, link, quiet, show, table } from './dom.js';
+import { jobPanels, whyStays } from './job.js';
 import { indented, isJson } from './json.js';
 import { lastEdit, outcome } from './outcomes.js';
 import { head, value } from './parts.js';
-import { preview, whyStays } from './plans.js';
+import { preview } from './plans.js';
 import { followRecord, letterAt, partsOf } from './retried.js';
+import { drafts } from './return.js';
 import { HIDDEN, may } from './rights.js';
 import { number, plain, some, time } from './words.js';
 import { withLineEnds } from './lineends.js';
@@ -85,11 +87,11 @@ function details(id, found) {
   const { timestamp, reason, attempts, mergeCount, lane, traceId, headers, headersOmitted } = found;
   const origin = source(found);
   /** @type {Record<string, Content>} */
-  const facts = { Key: keyOf(found), 'Dead-lettered': time(timestamp), Reason: reason && plain(reason), Attempts: number(attempts),
+  const known = { Key: keyOf(found), 'Dead-lettered': time(timestamp), Reason: reason && plain(reason), Attempts: number(attempts),
     'Retried before': mergeCount > 0 && some(mergeCount, 'time'), Source: origin && h('a', { href: link('search', id, 'record', origin) }, origin), Lane: lane !== 'default' && lane, 'Trace id': traceId };
   const rows = (/** @type {boolean} */ added) => headers.filter((header) => Boolean(header.added) === added && !isTrace(header)).map((header) => [header.name, limited(header.value, header.encoding)]);
   const before = isSuperseded(found) && ' before the edit';
-  return [h('dl', { className: 'card facts' }, Object.entries(facts).map(([name, fact]) => fact && h('div', {}, h('dt', {}, name), h('dd', {}, fact)))),
+  return [facts(known, { className: 'card facts' }),
     failure(found), h('h2', {}, 'Payload', before), before && quiet('This version failed. The replay used a changed version, which this letter does not hold.'), payloadOf(found),
     h('h2', {}, 'Headers', before), table('Headers of the record', ['Name', 'Value'], rows(false), 'The record has none of its own.'),
     headersOmitted > 0 && quiet(`And ${number(headersOmitted)} more.`),
@@ -99,14 +101,17 @@ function details(id, found) {
 /**
  * A masked or shortened payload is never the start of an edit, because the handler would get it.
  * @param {Letter} found
+ * @param {string} name of its draft
  * @param {(changes: Record<string, string>, chosen: string) => void} plan
  */
-function editor({ payload, payloadSize, verbatim, decoded }, plan) {
+function editor({ payload, payloadSize, verbatim, decoded }, name, plan) {
   const whyEmpty = payloadSize < 0 ? 'This letter has none. Leave this empty to add none' : 'The old one is masked, too long or binary, so type all of it. Leave this empty to keep the old one';
   const text = h('textarea', { rows: 8, spellcheck: false, value: verbatim ? payload ?? '' : '' });
   const headers = h('textarea', { rows: 2, spellcheck: false });
   const before = text.value;
-  return h('form', { className: 'editor', onsubmit: (event) => {
+  [text.value, headers.value] = drafts.get(name) ?? [before, ''];
+  const keep = () => text.value !== before || headers.value ? drafts.set(name, [text.value, headers.value]) : drafts.delete(name);
+  return h('form', { className: 'editor', oninput: keep, onsubmit: (event) => {
     event.preventDefault();
     const edited = verbatim && text.value !== before ? withLineEnds(payload ?? '', text.value) : text.value;
     if (edited === null) {
@@ -114,7 +119,7 @@ function editor({ payload, payloadSize, verbatim, decoded }, plan) {
     }
     const changes = { ...(text.value !== before && { value: edited }), ...(headers.value.trim() && { headers: headers.value }) };
     const parts = ['value' in changes && (isJson(before) && !isJson(text.value) ? 'a new payload, which is no longer valid JSON' : 'a new payload'), 'headers' in changes && 'changed headers'].filter(Boolean);
-    return parts.length > 0 ? plan(changes, 'with ' + parts.join(' and ')) : say('Change the payload or a header first. To run the record as it is, use Retry.', true);
+    return parts.length > 0 ? plan(changes, 'this one, with ' + parts.join(' and ')) : say('Change the payload or a header first. To run the record as it is, use Retry.', true);
   } }, h('label', {}, verbatim ? 'New payload' : 'New payload. ' + whyEmpty, text),
   decoded?.payload && quiet('What you type is sent as UTF-8 text. It is not converted to the format that the deserializer expects.'),
   h('label', {}, 'Headers to change, one on each line: name=value or name: value sets one, and a name alone removes it', headers), h('button', { className: 'go' }, 'Show the plan'));
@@ -141,28 +146,31 @@ async function obstacleOf(id, place, { payloadSize, origin }) {
 export function letter(id, place, isEdited) {
   const [topic] = partsOf(place);
   const [top, plan, body] = [h('div', {}, quiet('Loading ...')), h('div'), h('div')];
-  const edit = h('div', { oninput: () => plan.querySelector('form')?.remove() });
-  /** @type {HTMLElement | undefined} */
-  let draft;
+  const edit = h('div', { oninput: () => show(plan) });
+  const draft = `${id} ${place}`;
+  const jobs = jobPanels(id, false);
 
   /**
    * @param {Record<string, string>} request
    * @param {string} chosen
    */
-  const prepare = (request, chosen) => preview({ id, request: { ...request, offsets: place }, chosen, isPicked: true }, plan, () => load(false));
+  const prepare = (request, chosen) => preview({ id, request: { ...request, offsets: place }, chosen, isPicked: true }, plan, (job) => {
+    drafts.delete(draft);
+    show(edit);
+    jobs.add(job, 'this one');
+  });
 
   /** @param {Letter} found */
   function startEdit(found) {
     show(plan);
-    draft ??= editor(found, (changes, chosen) => prepare({ action: 'replay', ...changes }, chosen));
-    show(edit, draft);
+    show(edit, editor(found, draft, (changes, chosen) => prepare({ action: 'replay', ...changes }, chosen)));
     edit.querySelector('textarea')?.focus();
   }
 
   /** @param {string} action */
   function startUnchanged(action) {
     show(edit);
-    prepare({ action }, 'this one, as it is');
+    prepare({ action }, `${place}, as it is`);
   }
 
   /** @param {boolean} edits */
@@ -194,10 +202,14 @@ export function letter(id, place, isEdited) {
   }
 
   if (topic) {
-    load(isEdited);
+    load(isEdited || drafts.has(draft));
   }
   else {
     show(top, h('p', { className: 'bad' }, 'This address names no dead letter. It should end like trips-dlq-0@17.'));
   }
-  return { content: [head(id, 'letters'), h('h2', {}, 'Dead letter ', place), top, edit, plan, body] };
+  return { content: [head(id, 'letters'), h('h2', {}, 'Dead letter ', place), top, edit, plan, jobs.element, body], update: async () => {
+    if (await jobs.update() && jobs.areOver()) {
+      await load(false);
+    }
+  } };
 }

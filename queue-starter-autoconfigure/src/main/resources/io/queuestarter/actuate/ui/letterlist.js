@@ -3,7 +3,7 @@
 import { h, link, quiet, table } from './dom.js';
 import { go, value } from './parts.js';
 import { may } from './rights.js';
-import { number, plain, readable, time } from './words.js';
+import { brief, number, plain, readable, shortName, time } from './words.js';
 
 const LONGEST_MESSAGE = 160;
 
@@ -15,10 +15,16 @@ const LONGEST_PAYLOAD = 120;
 const placeOf = ({ topic, dlq }) => `${topic}-${dlq}`;
 
 /**
- * @param {string} text
- * @param {number} longest
+ * The exception by which the letter is counted and filtered, and its root cause if that is another.
+ * @param {Letter} letter
  */
-const brief = (text, longest) => text.length > longest ? text.slice(0, longest) + ' ...' : text;
+function failureOf({ kind, exception, rootCause, reason }) {
+  const messageOf = (/** @type {Maybe<Thrown>} */ thrown) => thrown?.message && thrown.message !== '***'
+    ? brief(reason === 'timeout' || reason === 'too_old' ? readable(thrown.message) : thrown.message, LONGEST_MESSAGE) : '';
+  const isRoot = rootCause?.type === kind;
+  return [h('p', {}, shortName(kind)), quiet(messageOf(isRoot ? rootCause : exception)),
+    rootCause?.type && !isRoot && quiet(['Root cause ' + shortName(rootCause.type), messageOf(rootCause)].filter(Boolean).join(': '))];
+}
 
 /**
  * @param {string} id
@@ -27,27 +33,27 @@ const brief = (text, longest) => text.length > longest ? text.slice(0, longest) 
 function row(id, letter) {
   const { dlq, decoded, timestamp, reason, attempts } = letter;
   const [key, keyEncoding] = typeof decoded?.key === 'string' ? [decoded.key, null] : [letter.key, letter.keyEncoding];
-  const { type, message } = letter.rootCause ?? letter.exception ?? {};
   const payload = decoded?.payload ?? letter.payload;
   return [[h('a', { href: link('letter', id, placeOf(letter)), className: 'name' }, dlq), quiet(time(timestamp))],
     [h('p', {}, value(key && brief(key, LONGEST_KEY), keyEncoding)), payload && h('p', { className: 'quiet payload' }, brief(payload, LONGEST_PAYLOAD))],
-    [type && h('p', {}, type.replace(/.*\./, '')), message && message !== '***' && quiet(brief(reason === 'timeout' || reason === 'too_old' ? readable(message) : message, LONGEST_MESSAGE))], reason && plain(reason), number(attempts)];
+    failureOf(letter), reason && plain(reason), number(attempts)];
 }
 
 /**
  * @param {string} id
  * @param {Letter[]} letters
  * @param {string} none shown without any
+ * @param {Set<string>} checked the places of those that are selected already
  * @param {(action: string, offsets: string) => void} prepare shows the plan for the selected ones
  */
-export function letterList(id, letters, none, prepare) {
-  const columns = ['Dead letter', 'Key and payload', 'Root cause', 'Reason', '#Attempts'];
+export function letterList(id, letters, none, checked, prepare) {
+  const columns = ['Dead letter', 'Key and payload', 'Exception', 'Reason', '#Attempts'];
   if (!may(id).letters || letters.length === 0) {
     return table('Dead letters', columns, letters.map((letter) => row(id, letter)), none);
   }
-  const boxes = letters.map((letter) => h('input', { type: 'checkbox', value: placeOf(letter), ariaLabel: 'Select ' + letter.dlq, onchange: follow }));
+  const boxes = letters.map((letter) => h('input', { type: 'checkbox', value: placeOf(letter), checked: checked.has(placeOf(letter)), ariaLabel: 'Select ' + letter.dlq, onchange: follow }));
   const selected = () => boxes.filter((box) => box.checked).map((box) => box.value);
-  const all = h('input', { type: 'checkbox', onchange: () => {
+  const all = h('input', { type: 'checkbox', id: 'select-all', onchange: () => {
     boxes.forEach((box) => box.checked = all.checked);
     follow();
   } });

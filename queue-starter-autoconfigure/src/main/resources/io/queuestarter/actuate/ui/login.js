@@ -1,11 +1,18 @@
-// Asks for a bearer token, if the service has no other login. The token stays in this variable, so a reload forgets it.
+// Offers the way back in after a refusal: the application's own login, or a form for a bearer token if it has no other.
+// The token stays in a variable, so a reload forgets it.
 
 import { h, quiet } from './dom.js';
+import { noteForReturn } from './return.js';
 
 let token = '';
 
+/** Whether a request has succeeded without a token. */
+let hadSession = false;
+
 /** @type {Promise<boolean> | undefined} */
 let isPageOpenForTokens;
+
+const EXPIRED = 'Your session has expired.';
 
 /**
  * Sends a request with the token. If it is refused and the user has meanwhile entered another token, it is sent again.
@@ -15,6 +22,10 @@ let isPageOpenForTokens;
 export async function withLogin(send) {
   const used = token;
   const response = await send(used ? { Authorization: 'Bearer ' + used } : {});
+  if (response.ok && !used) {
+    hadSession = true;
+    document.getElementById('expired')?.remove();
+  }
   return used !== token && [401, 403].includes(response.status) ? withLogin(send) : response;
 }
 
@@ -35,20 +46,34 @@ function showForm() {
   input.focus();
 }
 
+/** Any request for the page leads to the application's login. With this query, it does so at once. */
+const showExpiry = () => document.getElementById('main')?.before(h('div', { id: 'expired', className: 'panel', role: 'alert' },
+  h('p', {}, h('strong', {}, EXPIRED), ' This view and your unsent edits are kept.'),
+  h('button', { className: 'go', onclick: () => location.assign('?login' + location.hash) }, 'Sign in again')));
+
 /**
- * Shows the form if a token could end a refusal.
- * @param {Response} refusal with status 401 or 403
- * @returns {Promise<string>} what is wrong, or an empty text if the service takes no tokens
+ * Shows how the user can end a refusal.
+ * @param {Response} refusal a redirect, or status 401 or 403
+ * @returns {Promise<string>} what is wrong
  */
 export async function offerLogin(refusal) {
-  isPageOpenForTokens ??= fetch('index.html', { method: 'HEAD' }).then(asksForToken, () => false);
-  if (!asksForToken(refusal) && !await isPageOpenForTokens) {
-    return '';
+  const lacksRole = refusal.status === 403;
+  isPageOpenForTokens ??= fetch('index.html', { method: 'HEAD', redirect: 'manual' }).then((page) => page.ok && asksForToken(page), () => false);
+  // A service that has both kinds of login also answers the users of its form with a request for a token.
+  const needsToken = token || (!hadSession && ((!lacksRole && asksForToken(refusal)) || await isPageOpenForTokens));
+  if (!needsToken) {
+    if (!lacksRole && !document.getElementById('expired')) {
+      showExpiry();
+    }
+    return lacksRole ? 'You are signed in, but none of your roles may see this.' : EXPIRED;
   }
   if (!document.getElementById('login')) {
     showForm();
   }
   // Without a login, the view below would only show empty charts.
-  document.getElementById('login')?.classList.toggle('alone', !token || refusal.status === 401);
-  return !token ? 'This service needs an access token.' : refusal.status === 401 ? 'The token is not valid, or has expired.' : 'The token is not valid, or lacks a role that may see this.';
+  document.getElementById('login')?.classList.toggle('alone', !token || !lacksRole);
+  return !token ? 'This service needs an access token.' : lacksRole ? 'The token is not valid, or lacks a role that may see this.' : 'The token is not valid, or has expired.';
 }
+
+// The user may also reload the page to get to the login.
+addEventListener('pagehide', () => document.getElementById('expired') && noteForReturn());

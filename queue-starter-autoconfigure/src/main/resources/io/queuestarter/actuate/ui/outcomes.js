@@ -1,7 +1,7 @@
 // Whether the work for a record was done, and who had a hand in it.
 
 import { h, quiet } from './dom.js';
-import { time, waits } from './words.js';
+import { readable, time, waits } from './words.js';
 
 /** @type {Record<string, [string, string]>} */
 const OUTCOMES = { PROCESSED: ['processed', 'good'], MERGED: ['retried, then processed', 'good'], SENT: ['sent to a topic', ''], DEAD_LETTERED: ['dead-lettered', 'bad'],
@@ -56,6 +56,6 @@ function labelOf(found) {
  * @param {boolean} isOnLetter whether the view shows the record's dead letter
  */
 export function outcome(found, isOnLetter = false) {
-  const text = reworded(found?.text ?? '');
+  const text = readable(reworded(found?.text ?? ''));
   return labelled(labelOf(found), isOnLetter ? text.replace(/^Its dead letter/, 'This dead letter') : text, found?.events);
 }

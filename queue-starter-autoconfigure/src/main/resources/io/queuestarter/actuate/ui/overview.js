@@ -3,8 +3,9 @@
 import { bar, h, link, quiet, show, table } from './dom.js';
 import { keyForm, missing, signed, verdict } from './parts.js';
 import { contentRights } from './rights.js';
+import { steady } from './steady.js';
 import { summaries } from './summaries.js';
-import { duration, number, seconds, some, upTo } from './words.js';
+import { duration, number, readable, seconds, some, upTo } from './words.js';
 
 const ORDER = ['BAD', 'UNKNOWN', 'WAITING', 'GOOD'];
 
@@ -22,7 +23,7 @@ function outboxTable({ due, oldestSeconds, refused, scheduled, behind, text }) {
   const count = (/** @type {Maybe<number>} */ rows) => typeof rows === 'number' ? number(rows) : 'unknown';
   const calm = typeof due === 'number' ? 'GOOD' : 'UNKNOWN';
   return h('div', { id: 'outbox' }, table('Outbox', ['Outbox', '#Due', '#Oldest', '#Failed', '#Scheduled'],
-    [[signed(behind ? 'BAD' : refused || (oldestSeconds ?? 0) >= 5 ? 'WAITING' : calm, text), count(due), Boolean(due) && duration(`PT${oldestSeconds}S`), count(refused), count(scheduled)]]));
+    [[signed(behind ? 'BAD' : refused || (oldestSeconds ?? 0) >= 5 ? 'WAITING' : calm, readable(text)), count(due), Boolean(due) && duration(`PT${oldestSeconds}S`), count(refused), count(scheduled)]]));
 }
 
 /**
@@ -47,6 +48,7 @@ export function overview() {
   let offered;
   return { content: [top, body], update: async () => {
     const { queues, outbox } = await summaries();
+    await steady();
     offered ??= queues[0] && offerSearch(queues[0].id, top);
     const sorted = [...queues].sort((one, other) => ORDER.indexOf(one.all.verdict.level) - ORDER.indexOf(other.all.verdict.level));
     const [oldest] = queues.map((queue) => queue.all.age).sort((one, other) => seconds(other) - seconds(one));

@@ -4,6 +4,7 @@ import { get } from './api.js';
 import { pause, recordControls } from './controls.js';
 import { h, legend, quiet, show, table } from './dom.js';
 import { content, describe, head, messageOf } from './parts.js';
+import { steady } from './steady.js';
 import { number, some, time, upTo } from './words.js';
 
 /** @type {Record<string, string>} */
@@ -35,6 +36,7 @@ export function partition(id, name) {
     const [{ pauses }, found] = await Promise.all([get(['queues', id]), get(['queues', id, name])]);
     const records = found.records.slice(0, 10);
     contents = new Map(records.map(({ detail, key, payload, decoded }) => [detail.offset, content(decoded?.key ?? key, decoded?.payload ?? payload) || contents.get(detail.offset)]));
+    await steady();
     const more = found.unfinished - records.length;
     show(body, h('div', { className: 'lead' }, h('p', { className: found.silent ? 'bad' : 'quiet' }, `Read by ${found.instance}${found.silent ? ', which is silent' : ''}. ${upTo(found.age)}`),
       pause(id, pauses, pauses.some((each) => each.target === '') ? '' : name)),
@@ -44,8 +46,8 @@ export function partition(id, name) {
       `A failover to a mirror would repeat about ${some(found.finished, 'finished record')}.`),
     offsets(found), h('h2', {}, 'Unfinished records'),
     table('Unfinished records', ['Record', 'Content', 'Control'], records.map(({ detail, message, actions = ['retry', 'dead-letter', 'skip'] }) =>
-      [describe(detail, name, messageOf(id, detail, message, found.instance)), contents.get(detail.offset), recordControls(id, `${name}@${detail.offset}`, actions)]),
-      more > 0 ? `${some(more, 'record')} in Kafka: not read yet, or not due.` : 'None'),
+      [describe(detail, name, messageOf(id, detail, message, found.instance)), contents.get(detail.offset), recordControls(id, `${name}@${detail.offset}`, actions, () => ({ Content: contents.get(detail.offset) }))]),
+      more > 0 ? `${some(more, 'record')} in Kafka: not read yet, or not due.` : 'None', records.map(({ detail }) => String(detail.offset))),
     records.length > 0 && more > 0 && quiet(`And ${number(more)} more.`));
   } };
 }

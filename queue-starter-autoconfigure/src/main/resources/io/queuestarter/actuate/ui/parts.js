@@ -26,7 +26,9 @@ export function signed(level, text, isLarge = false) {
 export function verdict(id, { verdict: judged, deadLetters }, isLarge = false) {
   const letters = judged.exception ? link('letters', id, judged.exception) : Boolean(deadLetters) && link('letters', id);
   // Keys, tenants and messages stay as they are, even if they look like durations.
-  return signed(judged.level, [/(?:[Kk]ey|[Tt]enants?|header\),?(?: and)?) '/.test(judged.text) ? judged.text : readable(judged.text), judged.partition && [' ', h('a', { href: link('queue', id, judged.partition), id: 'held-' + id }, 'Show it')],
+  const [own, ...quoting] = judged.text.split(/(?=(?:[Kk]ey|[Tt]enants?|header\),?(?: and)?) ')/);
+  const text = /^(?:[Kk]ey|[Tt]enants?) '/.test(own) ? judged.text : readable(own) + quoting.join('');
+  return signed(judged.level, [text, judged.partition && [' ', h('a', { href: link('queue', id, judged.partition), id: 'held-' + id }, 'Show it')],
     letters && [' ', h('a', { href: letters, id: 'failed-' + id }, 'Show the dead letters')]], isLarge);
 }
 
@@ -111,6 +113,20 @@ export function value(text, encoding) {
 /** @param {Key | KeyPlan} found a key that could be read */
 export const keyName = ({ key, keyEncoding }) => typeof key === 'string' ? value(key, keyEncoding) : h('span', { className: 'quiet' }, '(null key: the records without a key)');
 
+/**
+ * Opens a view with what the user has typed.
+ * @param {string} label
+ * @param {string | undefined} typed
+ * @param {(text: string) => string} addressOf
+ */
+export function findForm(label, typed, addressOf) {
+  const input = h('input', { required: true, type: 'search', value: typed ?? '', ...NOT_BLANK });
+  return { input, form: h('form', { role: 'search', onsubmit: (event) => {
+    event.preventDefault();
+    go(addressOf(input.value));
+  } }, h('label', {}, label, input), h('button', { className: 'go' }, 'Find')) };
+}
+
 /** For inputs whose spaces count. The endpoints do not search for spaces alone. */
 export const NOT_BLANK = { pattern: '.*\\S.*', title: 'Spaces count, but type more than spaces' };
 
@@ -130,9 +146,8 @@ export function go(address) {
  * @param {string} key
  */
 export function keyForm(key) {
-  const input = h('input', { required: true, type: 'search', value: key, size: 14, placeholder: 'order-4711', ...NOT_BLANK });
-  return { input, form: h('form', { role: 'search', className: 'find', onsubmit: (event) => {
-    event.preventDefault();
-    go(link('find', input.value));
-  } }, h('label', {}, 'Key of a record', input), h('button', { className: 'go' }, 'Find')) };
+  const { input, form } = findForm('Key of a record', key, (text) => link('find', text));
+  Object.assign(input, { size: 14, placeholder: 'order-4711' });
+  form.className = 'find';
+  return { input, form };
 }

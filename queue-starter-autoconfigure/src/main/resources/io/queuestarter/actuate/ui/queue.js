@@ -6,6 +6,7 @@ import { freeKey, giveUp, limits, pause, recordControls } from './controls.js';
 import { bar, h, legend, link, quiet, show, table, withCommands } from './dom.js';
 import { inTrouble, keysOf, troubledKeys } from './keys.js';
 import { content, describe, head, messageOf, missing, stack, verdict } from './parts.js';
+import { inPlace, steady } from './steady.js';
 import { worstTenants } from './tenants.js';
 import { duration, exactly, number, plain, seconds, some, time, upTo, waits } from './words.js';
 
@@ -15,6 +16,9 @@ const MOST_HELD = 3;
 /** @type {Record<string, string>} */
 const LIMIT = { SLOW_START: 'the queue is still speeding up', THROUGHPUT: 'more would not be faster', TIMEOUTS: 'many attempts timed out', REFUSALS: 'a service is busy',
   CONNECTION_POOL: 'calls wait for the connection pool', HEAP: 'more calls would fill the heap' };
+
+/** What to say of a backlog without a forecast. */
+const COURSES = { UNKNOWN: 'no forecast yet', SHRINKING: 'shrinking', NOT_SHRINKING: 'not shrinking', GONE: 'no forecast yet' };
 
 /**
  * @param {string} name
@@ -38,8 +42,8 @@ function freshFirst({ backlog, secondsLeft, ageSeconds }) {
  * @param {QueueHistory} history
  * @param {KeyList | null} keys
  */
-function figures({ pauses, all: { partitions }, summary: { id, writesLetters, all: { load, deadLetters, complete, verdict: { level, partition } } } }, { catchUp }, keys) {
-  const gone = catchUp && seconds(catchUp) > 0 ? `gone in about ${duration(catchUp)}` : 'not shrinking';
+function figures({ pauses, all: { partitions }, summary: { id, writesLetters, all: { load, deadLetters, complete, verdict: { level, partition } } } }, { catchUp, trend: course }, keys) {
+  const gone = catchUp && seconds(catchUp) > 0 ? `gone in about ${duration(catchUp)}` : COURSES[course];
   const isSmall = load.backlog <= Math.max(load.inFlight, load.perSecond);
   const stays = isSmall ? load.backlog > 0 && (Boolean(partition) || level === 'BAD' || partitions.some(({ progress }) => progress && isHeld(progress))) : pauses.length > 0;
   const trend = keys?.behindFailing ? `${number(keys.behindFailing)} of failing keys` : stays ? 'unfinished' : isSmall ? 'caught up' : gone;
@@ -65,7 +69,7 @@ function problems({ summary, all }) {
  * @param {QueueDetail} detail
  */
 function stuckCalls(id, { all, settings }) {
-  const isOrdered = /^(key|partition)$/i.test(settings.ordering?.value ?? '');
+  const isOrdered = plain(settings.ordering?.value ?? 'unordered') !== 'unordered';
   const calls = all.instances.filter(({ silent }) => !silent).flatMap(({ name, stuckCalls: stuck }) => stuck.oldest.map((call, index) =>
     [h('span', { className: 'name' }, call.position), name, duration(call.running), stack(call.stack, `stuck-${name}-${index}`), ...isOrdered ? [freeKey(id, call.position)] : []]));
   return calls.length > 0 && [h('h2', {}, 'Stuck calls'), quiet(`These calls were cancelled, but still run${isOrdered ? ', and their keys wait for them' : ''}. Give them a timeout; restarting their instance ends them.`),
@@ -85,13 +89,13 @@ async function trouble(id, { all }, keys) {
   const held = all.partitions.flatMap(({ progress, side }) => progress ? [progress, ...side] : []).filter(isHeld).sort((one, other) => seconds(other.stuck) - seconds(one.stuck));
   const shown = inTrouble(keys, new Set(held.map(({ name, head: first }) => `${name}@${first?.offset}`)));
   const others = held.filter(({ name, head: first }) => first && !keys?.keys.some((key) => key.partition === name && key.first.offset === first.offset));
-  const rows = (await Promise.all(others.slice(0, MOST_HELD).map(({ name, stuck }) => heldRows(id, name, stuck)))).flat();
-  return [keys && troubledKeys(id, keys, shown),
-    rows.length > 0 && [h('h2', {}, 'Records that hold a partition'), table('Records that hold a partition', ['Record', '#For', 'State', 'Control'], rows)]];
+  const rows = (await Promise.all(inPlace('held', others, ({ name }) => name).slice(0, MOST_HELD).map(({ name, stuck }) => heldRows(id, name, stuck)))).flat();
+  return () => [keys && troubledKeys(id, keys, shown),
+    rows.length > 0 && [h('h2', {}, 'Records that hold a partition'), table('Records that hold a partition', ['Record', '#For', 'State', 'Control'], rows.map(([, ...cells]) => cells), '', rows.map(([name]) => String(name)))]];
 }
 
 /**
- * The row of a partition's first record. There is none if the partition has just moved.
+ * The id and the cells of a partition's first record. There is none if the partition has just moved.
  * @param {string} id
  * @param {string} name of the partition
  * @param {string} stuck
@@ -99,9 +103,10 @@ async function trouble(id, { all }, keys) {
 async function heldRows(id, name, stuck) {
   /** @type {Pick<PartitionRecords, 'records' | 'instance'>} */
   const { records, instance } = await get(['queues', id, name]).catch((error) => error.code === 404 ? { records: [], instance: '' } : Promise.reject(error));
-  return records.slice(0, 1).map(({ detail, key, payload, decoded, message, actions = [] }) => [
+  return records.slice(0, 1).map(({ detail, key, payload, decoded, message, actions = [] }) => [name,
     [h('a', { href: link('queue', id, name), className: 'name' }, `${name}@${detail.offset}`), h('p', { className: 'brief' }, content(decoded?.key ?? key, decoded?.payload ?? payload))],
-    duration(stuck), describe(detail, 'held-' + name, messageOf(id, detail, message, instance)), recordControls(id, `${name}@${detail.offset}`, actions)]);
+    duration(stuck), describe(detail, 'held-' + name, messageOf(id, detail, message, instance)), recordControls(id, `${name}@${detail.offset}`, actions,
+      () => ({ Content: content(decoded?.key ?? key, decoded?.payload ?? payload) }))]);
 }
 
 /**
@@ -140,11 +145,12 @@ function tables(id, { all, pauses, limits: changeable, settings }, committed) {
   const changed = changeable.filter(({ change }) => change).length;
   return [
     h('h2', {}, 'Partitions'),
-    table('Partitions', ['Partition', 'Instance', 'Progress', '#Unfinished', '#In side topics', 'Oldest record'], all.partitions.map((each) => partitionRow(id, each, committed)), 'No instance that reports has a partition.'),
+    table('Partitions', ['Partition', 'Instance', 'Progress', '#Unfinished', '#In side topics', 'Oldest record'], all.partitions.map((each) => partitionRow(id, each, committed)), 'No instance that reports has a partition.',
+      all.partitions.map(({ name }) => name)),
     legend({ done: 'finished, not yet committed', busy: 'unfinished', failed: 'held by one record', rest: 'not read yet' }),
     waiting.length > 0 && [h('h2', {}, 'Why records wait'), table('Why records wait', ['Each record', '#Records in memory'], waiting.map(([reason, count]) => [waits(reason), number(count)]))],
     all.lanes.length > 0 && [h('h2', {}, 'Lanes'), table('Lanes', ['Lane', 'Running', '#Unfinished', '#Processed', 'Control'], all.lanes.map((lane) => [
-      lane.name, `${number(lane.inFlight)} of ${number(lane.limit)}`, number(lane.outstanding), number(lane.acked), pause(id, pauses, lane.name)]))],
+      lane.name, `${number(lane.inFlight)} of ${number(lane.limit)}`, number(lane.outstanding), number(lane.acked), pause(id, pauses, lane.name)]), '', all.lanes.map((lane) => lane.name))],
     h('h2', {}, 'Instances'),
     table('Instances', ['Instance', 'Version', 'Started', 'State', '#Partitions', '#Per second', 'Running', '#Age of report'], all.instances.map(instanceRow)),
     h('details', { id: 'limits', open: changed > 0 }, h('summary', { id: 'limits-summary' }, `Limits: ${changed || 'none'} changed`), limits(id, changeable)),
@@ -164,12 +170,13 @@ export function queue(id) {
   let committed = [];
   let askAt = 0;
   /** @type {QueueHistory} */
-  let drawn = { samples: [], catchUp: null, problem: null, starts: [] };
+  let drawn = { samples: [], trend: 'UNKNOWN', catchUp: null, problem: null, starts: [] };
   let updates = 0;
   return { content: [head(id, 'queue'), top, plots.element, bottom], update: async () => {
     /** @type {[QueueDetail, QueueHistory, KeyList | null]} */
     const [detail, history, keys] = await Promise.all([get(['queues', id]), updates++ % 5 === 0 ? get(['queues', id, 'history']) : drawn, keysOf(id)]);
     const troubled = await Promise.all([trouble(id, detail, keys), worstTenants(id)]);
+    await steady();
     drawn = history;
     const { all } = detail.summary;
     if (!all.complete && Date.now() > askAt) {
@@ -181,7 +188,7 @@ export function queue(id) {
       quiet(`Group ${detail.summary.group}, ${some(all.instances, 'instance')}. ${upTo(all.age)}`),
       missing(all.problem), problems(detail), stuckCalls(id, detail),
       h('div', { className: 'buttons' }, detail.pauses.filter(({ target }) => target && !detail.all.lanes.some((lane) => lane.name === target)).map(({ target }) => pause(id, detail.pauses, target))),
-      detail.all.toGiveUp > 0 && giveUp(id, detail.all.toGiveUp), troubled, figures(detail, history, keys), freshFirst(all.load.freshFirst));
+      detail.all.toGiveUp > 0 && giveUp(id, detail.all.toGiveUp), troubled.map((part) => part()), figures(detail, history, keys), freshFirst(all.load.freshFirst));
     plots.draw(history.samples, history.starts);
     show(bottom, tables(id, detail, committed));
   } };

@@ -4,7 +4,7 @@ import { explain, get } from './api.js';
 import { bar, h, link, quiet, show, table } from './dom.js';
 import { lastEdit, openState, outcome } from './outcomes.js';
 import { content } from './parts.js';
-import { number, some, time } from './words.js';
+import { number, readable, some, time } from './words.js';
 
 /** A search stops after this many records, until the user asks for more. */
 export const BOUND = 1_000_000;
@@ -65,7 +65,7 @@ export function run({ id, list, query = {}, none = 'No record matches.', isByDue
   function display({ complete, scanned, toScan, nextCursor }, goesOn) {
     const text = `${number(scanned)} of ${some(toScan, 'record')} searched, the latest first.`;
     const all = Math.max(found.size, matched);
-    show(results, [...gaps].map((gap) => h('p', { className: 'bad' }, gap)),
+    show(results, [...gaps].map((gap) => h('p', { className: 'bad' }, readable(gap))),
       table('Records of ' + id, ['Record', 'State', 'Now at', 'Content'], [...found.values()].sort(order).slice(0, MOST_SHOWN).map((record) => row(id, record)), complete ? none : nextCursor ? 'No match so far.' : 'No match among the records that could be compared.'),
       all > MOST_SHOWN && quiet(isByDueTime ? `Of ${number(all)}, the ${MOST_SHOWN} that are due first.` : `The latest ${MOST_SHOWN}.`),
       !nextCursor ? scanned > 0 && quiet(`Searched ${some(scanned, 'record')}.`) : h('div', { className: 'panel' }, h('p', {}, text), bar(text, [['done', scanned], ['rest', toScan - scanned]]),

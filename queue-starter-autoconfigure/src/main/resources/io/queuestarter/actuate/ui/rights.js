@@ -52,8 +52,13 @@ export async function learnRights(id) {
     const content = await contentRights(id);
     /** @type {[number, number, QueueDetail | null]} */
     const [control, letters, detail] = await Promise.all([statusOf('queues', id), statusOf('queuedlq', id), get(['queues', id]).catch(() => null)]);
+    if (!detail && control === 401) {
+      // Without a session, the refusals say nothing about the user's roles.
+      trials.clear();
+      return;
+    }
     known.set(id, { ...content, control: allows(control), letters: allows(letters), isReadOnly: control === 405,
-      hasLetters: detail?.summary.writesLetters !== false, hasKeys: /^key$/i.test(detail?.settings.ordering?.value ?? 'key'),
+      hasLetters: detail?.summary.writesLetters !== false, hasKeys: /^(key|latest)$/i.test(detail?.settings.ordering?.value ?? 'key'),
       hasTenants: !detail || Object.keys(detail.settings).some((key) => /(tenant|key)-header$/.test(key)) });
   }
 }

@@ -3,8 +3,10 @@
 import { get } from './api.js';
 import { tenantControls } from './controls.js';
 import { h, link, quiet, show, table } from './dom.js';
-import { go, head, NOT_BLANK } from './parts.js';
+import { progressOf } from './endings.js';
+import { findForm, head } from './parts.js';
 import { may } from './rights.js';
+import { inPlace, steady } from './steady.js';
 import { number, readable, some, time } from './words.js';
 
 /** The overview shows this many tenants. */
@@ -49,6 +51,9 @@ function exceptionOf(id, { error, failed, message }) {
   return error && [isShown && h('p', { className: 'bad exact message' }, text), isShown ? quiet(error) : h('p', { className: 'bad' }, error), failed && quiet(time(failed))];
 }
 
+/** @param {Tenant} tenant */
+const idOf = ({ lane, name }) => `${lane}-${name}`;
+
 /**
  * @param {string} id
  * @param {Tenant[]} shown
@@ -60,7 +65,11 @@ const tenantTable = (id, shown, typed) => table('Tenants', ['Tenant', 'State', '
   return [[nameOf(tenant), lane !== 'default' && quiet('lane ' + lane)], stateOf(tenant), backlogOf(tenant), oldest ? time(oldest) : backlog > 0 && quiet('unknown'),
     [typeof perSecond === 'number' ? number(perSecond) : 'unknown', rate && quiet(h('span', { className: rateChanged ? 'changed' : '' }, 'limit ' + rate))], exceptionOf(id, tenant),
     typeof exact === 'string' && tenantControls(id, exact, tenant, `${lane}-${exact}`)];
-}), 'No tenant has had a record lately.');
+}), 'No tenant has had a record lately.', shown.map((tenant, index) => tenant.exactName ? idOf(tenant) : String(index)));
+
+/** @param {TenantList} found */
+const actionsOf = ({ actions = [] }) => actions.map((action) => h('div', { className: 'panel' },
+  progressOf(action, typeof action.tenant !== 'string' || action.tenant === '***' ? 'a tenant' : action.tenant ? `tenant '${action.tenant}'` : 'the tenant without a name')));
 
 /**
  * Says what the figures leave out.
@@ -74,18 +83,18 @@ const gaps = ({ tenants: listed, unread, complete }) => [
 /**
  * The tenants in the overview of a queue.
  * @param {string} id
- * @returns {Promise<Content>}
+ * @returns {Promise<() => Content>}
  */
 export async function worstTenants(id) {
   if (!may(id).hasTenants) {
-    return null;
+    return () => null;
   }
   /** @type {TenantList | null} */
   const found = await get(['queues', id, 'tenants']).catch(() => null);
   if (!found) {
-    return quiet('The tenants could not be read.');
+    return () => quiet('The tenants could not be read.');
   }
-  return found.tenants.length > 0 && [h('h2', {}, 'Tenants, the worst first'), tenantTable(id, found.tenants.slice(0, MOST_IN_OVERVIEW)), gaps(found),
+  return () => found.tenants.length > 0 && [h('h2', {}, 'The worst tenants'), tenantTable(id, inPlace('tenants', found.tenants.slice(0, MOST_IN_OVERVIEW), idOf)), actionsOf(found), gaps(found),
     found.tenants.length > MOST_IN_OVERVIEW && quiet(h('a', { href: link('tenants', id), id: 'more-tenants' }, 'Show more tenants'))];
 }
 
@@ -96,16 +105,13 @@ export async function worstTenants(id) {
  */
 export function tenants(id, typed) {
   const name = may(id).payloads && typed ? typed : undefined;
-  const input = h('input', { required: true, type: 'search', value: name ?? '', ...NOT_BLANK });
   const body = h('div', {}, name && quiet('Asking the instances ...'));
-  const form = may(id).payloads && h('form', { role: 'search', onsubmit: (event) => {
-    event.preventDefault();
-    go(link('tenants', id, input.value));
-  } }, h('label', {}, 'Name of a tenant', input), h('button', { className: 'go' }, 'Find'));
-  return { content: [head(id, 'tenants'), form, body], update: async () => {
+  const { form, input } = findForm('Name of a tenant', name, (text) => link('tenants', id, text));
+  return { focus: name ? input : undefined, content: [head(id, 'tenants'), may(id).payloads && form, body], update: async () => {
     /** @type {TenantList} */
     const found = await get(['queues', id, 'tenants'], name ? { name } : {});
-    show(body, tenantTable(id, found.tenants, name), gaps(found), found.truncated && quiet('These are the worst tenants. Any other can be found by its name.'),
+    await steady();
+    show(body, tenantTable(id, inPlace('tenants', found.tenants, idOf), name), actionsOf(found), gaps(found), found.truncated && quiet('These are the worst tenants. Any other can be found by its name.'),
       name && quiet('The whole name must match, also in its case. ', h('a', { href: link('tenants', id) }, 'Show the worst tenants')));
   } };
 }

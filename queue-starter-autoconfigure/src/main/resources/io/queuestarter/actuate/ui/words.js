@@ -53,6 +53,15 @@ export const readable = (text) => text.replace(/\bPT(?=\d)(?:\d+H)?(?:\d+M)?(?:[
 /** @param {string} text the age of a report */
 export const upTo = (text) => `The figures are up to ${duration(`PT${Math.max(1, Math.ceil(seconds(text)))}S`)} old.`;
 
+/**
+ * @param {string} text
+ * @param {number} longest
+ */
+export const brief = (text, longest) => text.length > longest ? text.slice(0, longest) + ' ...' : text;
+
+/** @param {string} type the name of a class */
+export const shortName = (type) => type.replace(/.*\./, '');
+
 /** @param {string} name a constant such as NOT_READ */
 export const plain = (name) => name.toLowerCase().replaceAll('_', ' ');
 
