@@ -705,11 +705,14 @@ components:
       description: The result of a command
       x-java: CommandResult
       type: object
-      required: [carriedOut, detail, plan]
+      required: [carriedOut, detail, plan, actionId, ended, atLeast]
       properties:
         carriedOut: { type: boolean, x-right: write, description: Whether each instance that it concerns has confirmed it }
         detail: { type: string, x-right: write, description: A sentence for the operator that explains the result }
         plan: { anyOf: [{ $ref: '#/components/schemas/KeyPlan' }, { type: 'null' }], x-right: write, description: "What an action on keys or on a tenant would do or does, or null for any other command" }
+        actionId: { type: [string, 'null'], x-right: write, description: "The `id` under which that action is listed once it is executed; null for a plan and for any other command" }
+        ended: { type: [integer, 'null'], format: int64, x-right: write, description: "Number of records that the action has skipped or dead-lettered so far, also if it is cancelled; null if that is unknown, and for any other command" }
+        atLeast: { type: boolean, x-right: write, description: "Whether that number may be too low, as after a rebalance" }
     KeyPlan:
       description: "The records that an action on keys or on a tenant covers. In a plan for all failing keys or for a tenant, the fields that describe one key are null"
       x-java: KeyPlan
@@ -778,7 +781,7 @@ components:
         behindFailing: { type: integer, format: int64, x-right: read, description: "Number of their unfinished records" }
         deferred: { type: integer, x-right: read, description: "Number of all deferred keys" }
         complete: { type: boolean, x-right: read, description: "Whether the reports cover all source partitions" }
-        actions: { type: array, items: { $ref: '#/components/schemas/KeyAction' }, x-right: read, description: "The actions on keys that are in force" }
+        actions: { type: array, items: { $ref: '#/components/schemas/KeyAction' }, x-right: read, description: "The actions on keys that are in force, or were done within the last minute" }
     Key:
       description: "The unfinished records of one key"
       x-java: KeyList.KeyDetail
@@ -804,27 +807,45 @@ components:
       description: "An action that skips or dead-letters the records of a key, or of all failing keys"
       x-java: KeyList.KeyAction
       type: object
-      required: [target, skips, by, reason, done, running, keys, finishedKeys]
+      required: [id, target, skips, by, reason, done, running, keys, finishedKeys, ended, atLeast]
       properties:
+        id: { type: string, x-right: read, description: "Identifies this action" }
         target: { type: string, x-right: read, description: "Partition and offsets, such as `entries-1@15-44`; or `failing-keys`" }
         skips: { type: boolean, x-right: read, description: "Whether the records are skipped, and not dead-lettered" }
         by: { type: string, x-right: read, description: "Who has started it" }
         reason: { type: string, x-right: read, description: "The reason that was given" }
-        done: { type: boolean, x-right: read, description: "Whether all its records have ended; it is then removed soon" }
+        done: { type: boolean, x-right: read, description: "Whether all its records have ended; it is then listed for about a minute" }
         running: { type: boolean, x-right: read, description: "Whether it continues; if it is neither running nor done, it was only partly carried out" }
         keys: { type: integer, x-right: read, description: "Number of keys in its plan" }
         finishedKeys: { type: integer, x-right: read, description: "How many of them have no covered record left" }
+        ended: { type: [integer, 'null'], format: int64, x-right: read, description: "Number of records that it has skipped or dead-lettered so far; null if that is unknown" }
+        atLeast: { type: boolean, x-right: read, description: "Whether that number may be too low, as after a rebalance" }
         advice: { type: [string, 'null'], x-right: read, description: "Why it waits or was only partly carried out, and what to do" }
     TenantList:
       description: The tenants of a queue, on all instances
       x-java: TenantList
       type: object
-      required: [tenants, truncated, unread, complete]
+      required: [tenants, truncated, unread, complete, actions]
       properties:
         tenants: { type: array, items: { $ref: '#/components/schemas/Tenant' }, x-right: read, description: "Up to 100, the worst first. A tenant appears once for each lane" }
         truncated: { type: boolean, x-right: read, description: "Whether there are further tenants, which can be found by name" }
         unread: { type: integer, format: int64, x-right: read, description: Number of unfinished records whose tenant is not known yet }
         complete: { type: boolean, x-right: read, description: Whether the tenants of all partitions are reported }
+        actions: { type: array, items: { $ref: '#/components/schemas/TenantAction' }, x-right: read, description: "The actions on tenants that are in force, or were done within the last minute. With `name`, only that of this tenant" }
+    TenantAction:
+      description: "An action that skips or dead-letters the records of a tenant"
+      x-java: TenantList.TenantAction
+      type: object
+      required: [id, tenant, skips, by, reason, done, ended, atLeast]
+      properties:
+        id: { type: string, x-right: read, description: "Identifies this action" }
+        tenant: { type: [string, 'null'], x-right: payloads, description: "Its name, hidden and masked like any header; empty for records without it, and null if it has over 64 characters" }
+        skips: { type: boolean, x-right: read, description: "Whether the records are skipped, and not dead-lettered" }
+        by: { type: string, x-right: read, description: "Who has started it" }
+        reason: { type: string, x-right: read, description: "The reason that was given" }
+        done: { type: boolean, x-right: read, description: "Whether all its records have ended; it is then listed for about a minute" }
+        ended: { type: [integer, 'null'], format: int64, x-right: read, description: "Number of records that it has skipped or dead-lettered so far; null if that is unknown" }
+        atLeast: { type: boolean, x-right: read, description: "Whether that number may be too low, as after a rebalance" }
     Tenant:
       description: "One tenant in one lane, summed over all instances"
       x-java: TenantDetail

@@ -80,6 +80,8 @@ class FailingKeysActionTests {
 		assertThat(this.failing.stream().skip(keys)).allMatch((trip) -> trip.starts.isEmpty());
 		assertThat(this.failing).allMatch((trip) -> (trip.letter == null) == action.equals(SKIP));
 		assertThat(progress().done()).isTrue();
+		assertThat(progress().ended()).isEqualTo(this.failing.size());
+		assertThat(progress().atLeast()).isFalse();
 		assertThat(this.world.kafka.lag()).isZero();
 		assertThat(this.audited).singleElement()
 			.satisfies((event) -> assertThat(event.getData()).containsEntry("keys", keys));
@@ -101,7 +103,10 @@ class FailingKeysActionTests {
 		this.world.operator.command(Command.Action.RETRY, recovered.get(0));
 		this.world.run(10_000);
 
-		assertThat(execute(SKIP, plan).getStatus()).isEqualTo(200);
+		assertThat((CommandResult) execute(SKIP, plan).getBody())
+			.extracting(CommandResult::carriedOut, CommandResult::actionId, CommandResult::ended,
+					CommandResult::atLeast)
+			.containsExactly(true, progress().id(), 30L, false);
 		this.world.run(2_000);
 
 		assertThat(later.get(0).successes).isOne();
@@ -135,7 +140,10 @@ class FailingKeysActionTests {
 		}
 		this.world.runUntil(180_000, () -> progress() != null && progress().done());
 
-		assertThat(progress()).isEqualTo(new KeyAction("failing-keys", false, "ann", "INC-7", true, false, 4, 4, null));
+		KeyAction action = progress();
+		assertThat(action).isEqualTo(new KeyAction(action.id(), "failing-keys", false, "ann", "INC-7", true, false, 4, 4,
+				action.ended(), hasBegun, null));
+		assertThat(action.ended()).isBetween(hasBegun ? 1L : 1_000L, 1_000L);
 		assertThat(this.failing).allMatch((trip) -> trip.letter != null && trip.successes == 0);
 		assertThat(this.healthy).allMatch((trip) -> trip.letter == null && trip.successes > 0);
 		assertThat(execute(DEAD_LETTER, plan).getStatus()).isEqualTo(404);
@@ -171,8 +179,8 @@ class FailingKeysActionTests {
 
 		String advice = progress().advice();
 		assertThat(advice).contains("remaining records run", "repeat the action with a new plan");
-		assertThat(progress())
-			.isEqualTo(new KeyAction("failing-keys", false, "ann", "INC-7", false, false, 2, 0, advice));
+		assertThat(progress()).isEqualTo(new KeyAction(progress().id(), "failing-keys", false, "ann", "INC-7", false,
+				false, 2, 0, null, false, advice));
 		assertThat(this.failing).allMatch((trip) -> trip.successes == 1);
 	}
 

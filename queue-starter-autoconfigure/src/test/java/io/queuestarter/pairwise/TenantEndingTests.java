@@ -12,6 +12,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import io.queuestarter.internal.actuate.answer.CommandResult;
 import io.queuestarter.internal.actuate.answer.KeyPlan;
 import io.queuestarter.internal.actuate.answer.ProblemException;
+import io.queuestarter.internal.actuate.answer.TenantList;
+import io.queuestarter.internal.actuate.answer.TenantList.TenantAction;
+import io.queuestarter.internal.actuate.content.TenantNames;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.control.commands.TenantEndings;
 import io.queuestarter.testkit.Cases;
@@ -56,6 +59,12 @@ class TenantEndingTests {
 	private boolean isDone() {
 		TenantEndings endings = this.world.instances.getFirst().commands.keyCommands().tenants();
 		return endings.on("acme") != null && endings.isDone(endings.on("acme"));
+	}
+
+	private static List<TenantAction> actionsOn(Instance instance, boolean isShown) {
+		return TenantList.worst(KeyRequests.contents(instance, instance.reports.of(instance.queue), isShown),
+				new TenantNames())
+			.actions();
 	}
 
 	private void awaitDone(long millis) {
@@ -131,14 +140,23 @@ class TenantEndingTests {
 
 		assertThat(plan.records()).isEqualTo(covered.size());
 		assertEnded(action, covered);
-		assertThat(this.requests.execute(action, plan).carriedOut()).isTrue();
+		CommandResult result = this.requests.execute(action, plan);
+		assertThat(result.carriedOut()).isTrue();
+		assertThat(result.atLeast()).isEqualTo(hasFaults);
+		assertThat(result.ended()).isBetween(hasFaults ? 1L : covered.size(), (long) covered.size());
+		assertThat(this.world.instances).allSatisfy((instance) -> assertThat(actionsOn(instance, true))
+			.containsExactly(new TenantAction(result.actionId(), "acme", action.equals(SKIP), "ann", "INC-7", true,
+					result.ended(), hasFaults)));
+		assertThat(actionsOn(this.world.instances.getLast(), false)).extracting(TenantAction::tenant)
+			.containsExactly("***");
 		assertThat(this.requests.audited).hasSize(2)
 			.last()
 			.satisfies((event) -> assertThat(event.getData()).containsEntry("tenant", "acme")
 				.containsEntry("records", plan.records())
 				.containsEntry("atLeast", false));
 		this.world.run(70_000);
-		assertThat(this.world.instances).allMatch((instance) -> instance.commands.results().isEmpty());
+		assertThat(this.world.instances).allMatch((instance) -> instance.commands.results().isEmpty())
+			.allMatch((instance) -> actionsOn(instance, true).isEmpty());
 		assertThat(later).allMatch((trip) -> trip.starts.isEmpty());
 
 		this.world.crash(this.world.instances.getLast());
@@ -203,7 +221,9 @@ class TenantEndingTests {
 			.isFalse();
 		assertThatExceptionOfType(ProblemException.class).isThrownBy(() -> this.requests.execute(SKIP, skip))
 			.withMessageContaining("being dead-lettered");
-		assertThat(this.requests.act("cancel-tenant", "acme").carriedOut()).isTrue();
+		assertThat(this.requests.act("cancel-tenant", "acme"))
+			.extracting(CommandResult::carriedOut, CommandResult::ended, CommandResult::atLeast)
+			.containsExactly(true, 0L, false);
 		this.requests.act("resume", "other");
 
 		this.world.finish(10_000);

@@ -115,6 +115,7 @@ public final class QueueControl implements QueueEvents {
 	@Override
 	public void startsFrom(Collection<TopicPartition> partitions, Map<TopicPartition, OffsetAndMetadata> commits) {
 		Set<TopicPartition> resets = MarkNotes.resets(this.queue, partitions, commits);
+		this.commands.keyCommands().counts().assigned(partitions);
 		this.commands.keyCommands().offsetsWereReset(resets);
 		if (this.commands.startsFrom(commits.values())) {
 			this.readCommands.wake();

@@ -3,7 +3,10 @@ package io.queuestarter.internal.actuate.answer;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
@@ -11,13 +14,16 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.actuate.content.Excerpt;
 import io.queuestarter.internal.actuate.content.GroupContents;
 import io.queuestarter.internal.control.QueueControl;
+import io.queuestarter.internal.control.commands.ActionReport;
 import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.control.commands.Commands;
 import io.queuestarter.internal.control.commands.FailingKeysCommand;
 import io.queuestarter.internal.control.commands.KeyCommand;
 import io.queuestarter.internal.control.commands.KeyCommands;
 import io.queuestarter.internal.engine.admission.KeyOutcome;
 import io.queuestarter.internal.engine.consumer.snapshot.KeyFigures;
 import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.view.report.EndedCount;
 import io.queuestarter.internal.view.report.status.KeyStatus;
 import io.queuestarter.internal.view.report.status.Keys;
 import io.queuestarter.internal.view.report.status.RecordDetail;
@@ -32,7 +38,8 @@ import io.queuestarter.internal.view.report.verdict.Group;
  * @param behindFailing number of their unfinished records
  * @param deferred number of all deferred keys
  * @param complete whether the reports cover all source partitions
- * @param actions the actions on keys that are in force
+ * @param actions the actions on keys that are in force, or were done within the last
+ * minute
  */
 public record KeyList(List<KeyDetail> keys, int failing, long behindFailing, int deferred, boolean complete,
 		List<KeyAction> actions) {
@@ -41,12 +48,6 @@ public record KeyList(List<KeyDetail> keys, int failing, long behindFailing, int
 		Group group = contents.group();
 		Instant now = queue.time().brokerNow();
 		List<Keys> reported = group.fresh().stream().map((report) -> report.status().keys()).toList();
-		KeyCommands commands = QueueControl.of(queue).commands().keyCommands();
-		KeyAction known = KeyAction.ofFailingKeys(commands.onFailingKeys(), group);
-		if (known != null && known.done() && group.problem() == null) {
-			// Another instance may just have stored the next action, which is not done.
-			QueueControl.of(queue).commands().refresh();
-		}
 		return new KeyList(
 				KeyFigures
 					.select(group.keys(), Group.OwnedKey::failingFor, (key) -> key.status().records(),
@@ -56,11 +57,38 @@ public record KeyList(List<KeyDetail> keys, int failing, long behindFailing, int
 					.toList(),
 				reported.stream().mapToInt(Keys::failing).sum(), reported.stream().mapToLong(Keys::behindFailing).sum(),
 				group.partitions().values().stream().mapToInt((owned) -> owned.status().deferredKeys()).sum(),
-				group.isComplete(),
-				Stream
-					.concat(Stream.ofNullable(KeyAction.ofFailingKeys(commands.onFailingKeys(), group)),
-							commands.inForce().stream().map((command) -> KeyAction.of(command, group)))
-					.toList());
+				group.isComplete(), actionsOf(queue, group));
+	}
+
+	private static List<KeyAction> actionsOf(Queue queue, Group group) {
+		Commands commands = QueueControl.of(queue).commands();
+		KeyCommands onKeys = commands.keyCommands();
+		if (group.problem() == null) {
+			KeyAction known = KeyAction.ofFailingKeys(onKeys.onFailingKeys(), group);
+			if (known != null && known.done()) {
+				// Another instance may just have stored the next action, which is not done.
+				commands.refresh();
+			}
+			else {
+				commands.refreshIfBehind(group.resultIds());
+			}
+		}
+		Map<String, Command> single = new LinkedHashMap<>();
+		Stream.concat(onKeys.inForce().stream(), doneIn(group))
+			.sorted(Comparator.comparing(Command::since))
+			.forEach((stored) -> single.putIfAbsent(stored.id(), stored));
+		return Stream
+			.concat(Stream.ofNullable(KeyAction.ofFailingKeys(onKeys.onFailingKeys(), group)),
+					single.values().stream().map((stored) -> KeyAction.of(stored, group)))
+			.toList();
+	}
+
+	/** The actions on single keys that are done, even if they have left the store. */
+	private static Stream<Command> doneIn(Group group) {
+		return group.fresh()
+			.stream()
+			.flatMap((report) -> report.status().commands().actions().done().stream())
+			.flatMap(ActionReport.Done::command);
 	}
 
 	/**
@@ -110,21 +138,27 @@ public record KeyList(List<KeyDetail> keys, int failing, long behindFailing, int
 	/**
 	 * An action that skips or dead-letters the records of a key, or of all failing keys.
 	 *
+	 * @param id identifies this action
 	 * @param target partition and offsets, such as {@code entries-1@15-44}; or
 	 * {@link #FAILING_KEYS}
 	 * @param skips whether the records are skipped, and not dead-lettered
 	 * @param by who has started it
 	 * @param reason the reason that was given
-	 * @param done whether all its records have ended; it is then removed soon
+	 * @param done whether all its records have ended; it is then listed for about a
+	 * minute
 	 * @param running whether it continues; if it is neither running nor done, it was only
 	 * partly carried out
 	 * @param keys number of keys in its plan
 	 * @param finishedKeys how many of them have no covered record left
+	 * @param ended number of records that it has skipped or dead-lettered so far, or
+	 * {@code null} if that is unknown
+	 * @param atLeast whether that number may be too low
 	 * @param advice why it waits or was only partly carried out, and what to do; or
 	 * {@code null}
 	 */
-	public record KeyAction(String target, boolean skips, String by, String reason, boolean done, boolean running,
-			int keys, int finishedKeys, @Nullable String advice) {
+	public record KeyAction(String id, String target, boolean skips, String by, String reason, boolean done,
+			boolean running, int keys, int finishedKeys, @Nullable Long ended, boolean atLeast,
+			@Nullable String advice) {
 
 		/** The target of the action on all failing keys. */
 		public static final String FAILING_KEYS = "failing-keys";
@@ -139,13 +173,23 @@ public record KeyList(List<KeyDetail> keys, int failing, long behindFailing, int
 				+ "so their remaining records run. If they fail again, repeat the action with a new plan. "
 				+ "The action cancel-key removes this notice.";
 
+		/** The id of the action that a command for one key, or a part, belongs to. */
+		public static String idOf(Command stored) {
+			KeyCommand command = KeyCommand.of(stored);
+			return stored.since().toEpochMilli() + "-" + ((command != null) ? command.range() : FAILING_KEYS);
+		}
+
 		public static KeyAction of(Command stored, Group group) {
 			KeyCommand command = KeyCommand.required(stored);
-			boolean isDone = group.results(stored).contains(KeyCommands.DONE);
+			boolean isDone = group.results(stored).contains(KeyCommands.DONE) || group.fresh()
+				.stream()
+				.anyMatch((report) -> report.status().commands().actions().isDone(stored));
+			EndedCount ended = EndedCount.of(List.of(stored), group);
 			Group.Owned owner = group.partitions().get(command.partition().toString());
 			boolean isUnread = !isDone && owner != null && !owner.status().isPolled(command.lastOffset());
-			return new KeyAction(command.range(), command.outcome() == KeyOutcome.SKIP, stored.by(), stored.reason(),
-					isDone, !isDone, 1, isDone ? 1 : 0, isUnread ? UNREAD : null);
+			return new KeyAction(idOf(stored), command.range(), command.outcome() == KeyOutcome.SKIP, stored.by(),
+					stored.reason(), isDone, !isDone, 1, isDone ? 1 : 0, ended.records(), ended.atLeast(),
+					isUnread ? UNREAD : null);
 		}
 
 		/**
@@ -171,8 +215,9 @@ public record KeyList(List<KeyDetail> keys, int failing, long behindFailing, int
 			boolean othersFail = group.fresh().stream().anyMatch((report) -> report.status().keys().failing() > 0);
 			String advice = isDone ? null : !isRunning ? PARTLY_DONE : othersFail ? MORE_KEYS : null;
 			Command last = parts.get(parts.size() - 1);
-			return new KeyAction(FAILING_KEYS, last.action() == Command.Action.SKIP_KEY, last.by(), last.reason(),
-					isDone, isRunning, keys, finished, advice);
+			EndedCount ended = EndedCount.of(parts, group);
+			return new KeyAction(idOf(last), FAILING_KEYS, last.action() == Command.Action.SKIP_KEY, last.by(),
+					last.reason(), isDone, isRunning, keys, finished, ended.records(), ended.atLeast(), advice);
 		}
 
 	}

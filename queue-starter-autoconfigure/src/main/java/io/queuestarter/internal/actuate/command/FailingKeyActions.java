@@ -29,6 +29,7 @@ import io.queuestarter.internal.control.commands.KeyCommands;
 import io.queuestarter.internal.control.jobs.model.PlanEnds;
 import io.queuestarter.internal.engine.admission.KeyOutcome;
 import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.view.report.EndedCount;
 import io.queuestarter.internal.view.report.Reports;
 import io.queuestarter.internal.view.report.verdict.Group;
 
@@ -85,10 +86,7 @@ record FailingKeyActions(QueueAudit audit, Reports reports) {
 					"The failing keys of some partitions are unknown. " + GroupCommands.explainMissingAnswer(group),
 					"Try again when the group is stable, and all its instances have this version.");
 		}
-		List<String> answers = group.fresh()
-			.stream()
-			.flatMap((report) -> report.status().commands().results().keySet().stream())
-			.toList();
+		List<String> answers = group.resultIds().toList();
 		List<FailingKeysCommand> parts = FailingKeysPlan.parts(queue, request, answers);
 		int keys = parts.stream().mapToInt(FailingKeysCommand::keys).sum()
 				+ ((other != null && other.running()) ? other.keys() - other.finishedKeys() : 0);
@@ -158,13 +156,15 @@ record FailingKeyActions(QueueAudit audit, Reports reports) {
 		});
 		KeyAction action = stored(queue, group);
 		if (action == null) {
-			return new WebEndpointResponse<>(new CommandResult(false, "It was cancelled before it had finished.", plan),
-					202);
+			return new WebEndpointResponse<>(new CommandResult(false, "It was cancelled before it had finished.", plan)
+				.withCount(KeyAction.idOf(first), EndedCount.of(parts, group)), 202);
 		}
 		boolean isDone = action.done();
 		String detail = isDone ? "All keys of the plan are finished." : progressOf(action) + " queues/" + queue.id()
 				+ "/keys shows under 'actions' whether the others follow. " + Objects.toString(action.advice(), "");
-		return new WebEndpointResponse<>(new CommandResult(isDone, detail.strip(), plan), isDone ? 200 : 202);
+		return new WebEndpointResponse<>(
+				new CommandResult(isDone, detail.strip(), plan, action.id(), action.ended(), action.atLeast()),
+				isDone ? 200 : 202);
 	}
 
 	/** Also removes an action that was only partly carried out from the list. */
@@ -177,11 +177,13 @@ record FailingKeyActions(QueueAudit audit, Reports reports) {
 					List.of("an action on keys that is in force; there is none for all failing keys"));
 		}
 		String reason = request.requiredReason();
-		List<String> parts = commands.keyCommands().onFailingKeys().stream().map(Command::target).toList();
-		QueueCommands.audited(() -> commands.replace(parts, List.of()), () -> this.audit
+		List<Command> parts = commands.keyCommands().onFailingKeys();
+		List<String> targets = parts.stream().map(Command::target).toList();
+		QueueCommands.audited(() -> commands.replace(targets, List.of()), () -> this.audit
 			.publishCommand("QUEUE_KEY_CANCELLED", queue.id(), action.target(), request.by(), reason, null));
-		CommandResult result = KeyActions.awaitEnd(this.reports, queue, FailingKeysCommand.TARGET);
-		return new CommandResult(result.carriedOut(), progressOf(action) + " " + result.detail());
+		CommandResult result = KeyActions.awaitEnd(this.reports, queue, FailingKeysCommand.TARGET, action.id(), parts);
+		return new CommandResult(result.carriedOut(), progressOf(action) + " " + result.detail(), null,
+				result.actionId(), result.ended(), result.atLeast());
 	}
 
 	private static String progressOf(KeyAction action) {

@@ -38,6 +38,7 @@ import io.queuestarter.internal.engine.admission.KeyOutcome;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.view.report.EndedCount;
 import io.queuestarter.internal.view.report.Reports;
 import io.queuestarter.internal.view.report.status.KeyStatus;
 import io.queuestarter.internal.view.report.status.PartitionStatus;
@@ -271,17 +272,20 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 				: this.reports.await(queue, (current) -> !isInForce(queue, stored)
 						|| current.results(stored).stream().anyMatch((result) -> result != KeyCommands.BEGUN));
 		List<Integer> results = group.results(stored);
-		boolean isDone = results.contains(KeyCommands.DONE);
+		KeyAction action = KeyAction.of(stored, group);
+		boolean isDone = action.done();
 		String detail = isDone ? "The owner of the partition has carried it out." : results.contains(KeyCommands.BEGUN)
 				? ("The owner of the partition has begun, and continues. "
-						+ Objects.toString(KeyAction.of(stored, group).advice(), ""))
+						+ Objects.toString(action.advice(), ""))
 					.strip()
 				: (results.isEmpty() && !isInForce(queue, stored)) ? "It was cancelled before it had finished."
 						: results.isEmpty()
 								? "It is stored for the owner of the partition. "
 										+ GroupCommands.explainMissingAnswer(group)
 								: "Nothing is done, because the last record of the plan is no longer in the topic.";
-		return new WebEndpointResponse<>(new CommandResult(isDone, detail, plan), isDone ? 200 : 202);
+		return new WebEndpointResponse<>(
+				new CommandResult(isDone, detail, plan, action.id(), action.ended(), action.atLeast()),
+				isDone ? 200 : 202);
 	}
 
 	private static boolean isInForce(Queue queue, Command stored) {
@@ -330,36 +334,36 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 	private CommandResult cancel(Queue queue, QueueCommands.Request request) {
 		Commands commands = QueueControl.of(queue).commands();
 		commands.refresh();
-		List<KeyCommand> inForce = commands.keyCommands()
-			.inForce()
-			.stream()
-			.flatMap((stored) -> Stream.ofNullable(KeyCommand.of(stored)))
-			.toList();
-		KeyCommand command = inForce.stream()
-			.filter((each) -> each.range().equals(request.targetOrEmpty()))
+		List<Command> inForce = commands.keyCommands().inForce();
+		Command stored = inForce.stream()
+			.filter((each) -> KeyCommand.required(each).range().equals(request.targetOrEmpty()))
 			.findAny()
 			.orElseThrow(() -> new InvalidParameterException("target", request.targetOrEmpty(),
 					inForce.isEmpty() ? List.of("an action on a key that is in force; there is none")
-							: inForce.stream().map(KeyCommand::range).toList()));
+							: inForce.stream().map(KeyCommand::required).map(KeyCommand::range).toList()));
+		KeyCommand command = KeyCommand.required(stored);
 		String reason = request.requiredReason();
 		QueueCommands.audited(() -> commands.end(command.target()), () -> this.audit
 			.publishCommand("QUEUE_KEY_CANCELLED", queue.id(), command.range(), request.by(), reason, null));
-		return awaitEnd(this.reports, queue, command.target());
+		return awaitEnd(this.reports, queue, command.target(), KeyAction.idOf(stored), List.of(stored));
 	}
 
-	/** Waits until no instance reports on a cancelled action. */
-	static CommandResult awaitEnd(Reports reports, Queue queue, String target) {
+	/**
+	 * Waits until no instance works on a cancelled action.
+	 * @param target the start of the targets of its commands
+	 */
+	static CommandResult awaitEnd(Reports reports, Queue queue, String target, String id, List<Command> commands) {
 		Group group = reports.await(queue, (current) -> hasEnded(current, target));
-		return (hasEnded(group, target) && group.isComplete()) ? new CommandResult(true, "The remaining records run.")
+		EndedCount ended = EndedCount.of(commands, group);
+		return (hasEnded(group, target) && group.isComplete())
+				? new CommandResult(true, "The remaining records run.").withCount(id, ended)
 				: new CommandResult(false, "It is stored, and instances follow within seconds. "
-						+ GroupCommands.explainMissingAnswer(group));
+						+ GroupCommands.explainMissingAnswer(group))
+					.withCount(id, ended.orMore());
 	}
 
 	private static boolean hasEnded(Group group, String target) {
-		return group.fresh()
-			.stream()
-			.flatMap((report) -> report.status().commands().results().keySet().stream())
-			.noneMatch((id) -> Command.targetOf(id).startsWith(target));
+		return group.resultIds().noneMatch((id) -> Command.targetOf(id).startsWith(target));
 	}
 
 }

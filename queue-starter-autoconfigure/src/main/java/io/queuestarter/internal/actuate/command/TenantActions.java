@@ -16,6 +16,7 @@ import org.springframework.util.StringUtils;
 import io.queuestarter.internal.actuate.answer.CommandResult;
 import io.queuestarter.internal.actuate.answer.ProblemException;
 import io.queuestarter.internal.actuate.answer.RecordActions;
+import io.queuestarter.internal.actuate.answer.TenantList.TenantAction;
 import io.queuestarter.internal.base.names.WrittenRate;
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.browse.search.InvalidParameterException;
@@ -29,7 +30,9 @@ import io.queuestarter.internal.control.commands.TenantPlan;
 import io.queuestarter.internal.control.jobs.model.PlanEnds;
 import io.queuestarter.internal.engine.admission.KeyOutcome;
 import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.view.report.EndedCount;
 import io.queuestarter.internal.view.report.Reports;
+import io.queuestarter.internal.view.report.verdict.Group;
 
 /**
  * Handles the requests of the endpoint {@code queues} for one tenant: pausing and
@@ -227,13 +230,16 @@ public record TenantActions(QueueAudit audit, Reports reports) {
 				: store(queue, id, plan, request);
 		BooleanSupplier isInForce = () -> Stream.ofNullable(endings.on(plan.tenant()))
 			.anyMatch((current) -> current.id().equals(stored.id()));
-		this.reports.await(queue, (group) -> endings.isDone(stored) || !isInForce.getAsBoolean());
+		Group group = this.reports.await(queue,
+				(current) -> TenantAction.isDone(queue, stored, current) || !isInForce.getAsBoolean());
 		boolean isDone = endings.isDone(stored);
+		EndedCount reported = EndedCount.of(List.of(stored), group);
+		EndedCount ended = (isDone && !TenantAction.isDone(queue, stored, group)) ? reported.orMore() : reported;
 		String detail = isDone ? "All records of the plan have ended." : isInForce.getAsBoolean()
 				? "It is stored, and stays in force until all records of the plan have ended. Send the same request to see whether they have."
 				: "It was cancelled or replaced before it had finished.";
-		return new WebEndpointResponse<>(new CommandResult(isDone, detail, FailingKeyActions.describe(id)),
-				isDone ? 200 : 202);
+		return new WebEndpointResponse<>(new CommandResult(isDone, detail, FailingKeyActions.describe(id))
+			.withCount(TenantAction.idOf(stored), ended), isDone ? 200 : 202);
 	}
 
 	/** A later plan replaces an earlier one, because it includes its records. */
@@ -276,7 +282,7 @@ public record TenantActions(QueueAudit audit, Reports reports) {
 		request.requiredReason();
 		QueueCommands.audited(() -> endings.end(tenant),
 				() -> this.audit.publishTenantCommand("QUEUE_TENANT_CANCELLED", queue.id(), tenant, null, request));
-		return KeyActions.awaitEnd(this.reports, queue, stored.target());
+		return KeyActions.awaitEnd(this.reports, queue, stored.target(), TenantAction.idOf(stored), List.of(stored));
 	}
 
 	private static Commands refreshed(Queue queue) {

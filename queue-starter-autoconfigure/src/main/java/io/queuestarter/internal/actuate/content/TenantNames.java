@@ -1,6 +1,7 @@
 package io.queuestarter.internal.actuate.content;
 
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -12,6 +13,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.context.LenientHeaders;
+import io.queuestarter.internal.control.commands.TenantPlan;
 import io.queuestarter.internal.engine.delivery.Digests;
 import io.queuestarter.internal.engine.dispatch.TenantLoad;
 import io.queuestarter.internal.engine.queue.LaneEngine;
@@ -71,6 +73,26 @@ public final class TenantNames {
 		}
 		return name.isEmpty() ? new Excerpt("", null, false)
 				: contents.view().of("header:" + headerOf(tenant, contents.queue()), name);
+	}
+
+	/**
+	 * The name in a command, which covers all lanes. If they have different headers, it
+	 * is shown only if their masks agree.
+	 */
+	public static Excerpt shownOfCommand(String name, GroupContents contents) {
+		if (name.isEmpty()) {
+			return new Excerpt("", null, false);
+		}
+		if (contents.view().shown() && Digests.mayBeDigest(name)) {
+			return Excerpt.NOTHING;
+		}
+		List<Excerpt> shown = TenantPlan.headersOf(contents.queue())
+			.values()
+			.stream()
+			.map((header) -> contents.view().of("header:" + header, name))
+			.distinct()
+			.toList();
+		return (shown.size() == 1) ? shown.getFirst() : Excerpt.HIDDEN;
 	}
 
 	/** The name for a verdict, or null if it is hidden or unknown. */

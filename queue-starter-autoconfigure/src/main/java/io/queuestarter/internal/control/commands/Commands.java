@@ -190,6 +190,21 @@ public final class Commands {
 	}
 
 	/**
+	 * Reads the commands if other instances work on an action on keys or on a tenant that
+	 * this instance has not read yet.
+	 * @param resultIds the ids of their {@link #results()}
+	 */
+	public void refreshIfBehind(Stream<String> resultIds) {
+		Set<String> ids = this.known.stream().map(Command::id).collect(Collectors.toSet());
+		if (resultIds.filter((id) -> !ids.contains(id))
+			.map(Command::targetOf)
+			.anyMatch((target) -> KeysCommand.partitionOf(target) != null
+					|| target.endsWith("/" + Command.Action.END_TENANT.id()))) {
+			refresh();
+		}
+	}
+
+	/**
 	 * The short id of the source topic for which a command is stored, or empty if the
 	 * command has ended.
 	 */

@@ -25,6 +25,7 @@ import io.queuestarter.internal.control.browse.scan.BrowseException;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.ReadAccess;
 import io.queuestarter.internal.control.browse.scan.Scan;
+import io.queuestarter.internal.engine.admission.EndedRecords;
 import io.queuestarter.internal.engine.admission.KeyDirective;
 import io.queuestarter.internal.engine.admission.KeyOutcome;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
@@ -166,25 +167,27 @@ public record FailingKeysCommand(KeyOutcome outcome, TopicPartition partition, l
 
 	/** The first owner has the samples in memory, even if compaction has deleted them. */
 	@Override
-	public List<KeyDirective> directives(Queue queue, Command stored, String topicId, LetterScanner scanner) {
+	public List<KeyDirective> directives(Queue queue, Command stored, String topicId, EndedRecords ended,
+			LetterScanner scanner) {
 		List<KeyDirective> directives = new ArrayList<>();
 		NavigableSet<Long> unknown = new TreeSet<>(this.samples);
 		OpenRecords records = queue.recordsOf(this.partition);
 		for (Delivery first : (records != null) ? records.failingKeys() : List.<Delivery>of()) {
 			if (first.timestamp() <= this.latestMillis && unknown.remove(first.offset())) {
-				directives.add(directive(stored, topicId, Objects.requireNonNull(first.orderKey()),
+				directives.add(directive(stored, topicId, ended, Objects.requireNonNull(first.orderKey()),
 						first.context().lane(), first.offset()));
 			}
 		}
 		read(unknown, scanner,
-				(sample) -> directives.add(directive(stored, topicId, DeliveryOrder.keyOf(this.partition, sample.key()),
+				(sample) -> directives.add(directive(stored, topicId, ended, DeliveryOrder.keyOf(this.partition, sample.key()),
 						queue.settings().lanes().rules().of(sample.headers()).lane(), sample.offset())));
 		return directives;
 	}
 
-	private KeyDirective directive(Command stored, String topicId, Object orderKey, String lane, long firstOffset) {
+	private KeyDirective directive(Command stored, String topicId, EndedRecords ended, Object orderKey, String lane,
+			long firstOffset) {
 		return new KeyDirective(this.partition, topicId, orderKey, lane, firstOffset, this.lastOffset,
-				this.latestMillis, this.planMillis, this.outcome, stored.operatorAction(), describe(stored));
+				this.latestMillis, this.planMillis, this.outcome, stored.operatorAction(), describe(stored), ended);
 	}
 
 	private void read(NavigableSet<Long> unread, LetterScanner scanner,

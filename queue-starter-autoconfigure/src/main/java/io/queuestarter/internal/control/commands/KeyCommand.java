@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
+import io.queuestarter.internal.engine.admission.EndedRecords;
 import io.queuestarter.internal.engine.admission.KeyDirective;
 import io.queuestarter.internal.engine.admission.KeyOutcome;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
@@ -98,14 +99,15 @@ public record KeyCommand(KeyOutcome outcome, TopicPartition partition, long firs
 	}
 
 	@Override
-	public List<KeyDirective> directives(Queue queue, Command stored, String topicId, LetterScanner scanner) {
+	public List<KeyDirective> directives(Queue queue, Command stored, String topicId, EndedRecords ended,
+			LetterScanner scanner) {
 		ConsumerRecord<byte[], byte[]> sample = readSample(scanner, READ_TIMEOUT);
 		if (sample == null) {
 			return List.of();
 		}
 		return List.of(new KeyDirective(this.partition, topicId, DeliveryOrder.keyOf(this.partition, sample.key()),
 				queue.settings().lanes().rules().of(sample.headers()).lane(), this.firstOffset, this.lastOffset,
-				this.latestMillis, this.latestMillis, this.outcome, stored.operatorAction(), describe(stored)));
+				this.latestMillis, this.latestMillis, this.outcome, stored.operatorAction(), describe(stored), ended));
 	}
 
 	@Override

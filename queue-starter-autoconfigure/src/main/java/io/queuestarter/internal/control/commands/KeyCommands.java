@@ -70,9 +70,7 @@ public final class KeyCommands {
 	/** A finished command stays this long, and two commit intervals, for a next owner. */
 	private static final Duration COMMIT_TIME = Duration.ofSeconds(10);
 
-	/**
-	 * An action on all failing keys, or on a tenant, stays this long after it is done.
-	 */
+	/** Operators see an action for this long after it is done. */
 	static final Duration SHOWN_FOR = Duration.ofMinutes(1);
 
 	private final Queue queue;
@@ -80,6 +78,8 @@ public final class KeyCommands {
 	private final Commands commands;
 
 	private final RecurringTask task;
+
+	private final ActionCounts counts;
 
 	private final TenantEndings tenants;
 
@@ -105,7 +105,12 @@ public final class KeyCommands {
 		this.queue = queue;
 		this.commands = commands;
 		this.task = new RecurringTask(this::proceed, queue::isClosed);
-		this.tenants = new TenantEndings(queue, commands, this.task::wake);
+		this.counts = new ActionCounts(queue);
+		this.tenants = new TenantEndings(queue, commands, this.counts, this.task::wake);
+	}
+
+	public ActionCounts counts() {
+		return this.counts;
 	}
 
 	public TenantEndings tenants() {
@@ -152,6 +157,7 @@ public final class KeyCommands {
 		}
 		List<Command> inForce = stored.stream().filter((command) -> !command.isOver(now)).toList();
 		followPlan(inForce, !reset.isEmpty(), now);
+		this.counts.follow(inForce);
 		followParts(inForce);
 		this.tenants.follow(inForce, reset);
 		Map<String, Run> next = new LinkedHashMap<>();
@@ -306,7 +312,8 @@ public final class KeyCommands {
 	private void readKeys(Run run) {
 		String topicId = this.commands.topicIdOf(run.stored);
 		try (LetterScanner scanner = LetterScanner.open(ReadAccess.of(this.queue), this.queue.time()::nanoTime)) {
-			List<KeyEnding> endings = run.command.directives(this.queue, run.stored, topicId, scanner)
+			List<KeyEnding> endings = run.command
+				.directives(this.queue, run.stored, topicId, this.counts.of(run.stored), scanner)
 				.stream()
 				.map((directive) -> new KeyEnding(directive, this.queue.time().nanoTime()))
 				.toList();
@@ -360,8 +367,10 @@ public final class KeyCommands {
 		if (run.command instanceof FailingKeysCommand part) {
 			FailingKeysCommand ended = part.ended(finishedKeys);
 			this.commands.give(ended.command(run.stored.since(), run.stored.by(), run.stored.reason()));
-			LOGGER.warn("Queue '{}' has finished {} of {} failing keys in {}", this.queue.id(), ended.finished(),
-					ended.keys(), ended.partition());
+			this.counts.setDone(run.stored, true);
+			LOGGER.warn("Queue '{}' has finished {} of {} failing keys in {}, and {} {} records on this instance",
+					this.queue.id(), ended.finished(), ended.keys(), ended.partition(), part.outcome().pastTense(),
+					this.counts.of(run.stored).count());
 		}
 		else {
 			this.commands.end(run.stored.target());
@@ -388,9 +397,20 @@ public final class KeyCommands {
 		if (result != null && run.result == null) {
 			LOGGER.warn("Queue '{}': {}{}", this.queue.id(), run.command.describe(run.stored), run.remark());
 		}
+		if (run.command instanceof KeyCommand command) {
+			noteProgress(run.stored, command, Objects.equals(result, DONE));
+		}
 		run.result = result;
 		run.changedNanos = this.queue.time().nanoTime();
 		this.commands.changed();
+	}
+
+	private void noteProgress(Command stored, KeyCommand command, boolean isDone) {
+		this.counts.setDone(stored, isDone);
+		if (isDone) {
+			LOGGER.warn("Queue '{}' has finished the key in {}, and {} {} records on this instance", this.queue.id(),
+					command.range(), command.outcome().pastTense(), this.counts.of(stored).count());
+		}
 	}
 
 	/**

@@ -7,6 +7,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
+import io.queuestarter.internal.engine.admission.EndedRecords;
 import io.queuestarter.internal.engine.admission.KeyDirective;
 import io.queuestarter.internal.engine.admission.KeyOutcome;
 import io.queuestarter.internal.engine.queue.Queue;
@@ -29,7 +30,8 @@ sealed interface KeysCommand permits KeyCommand, FailingKeysCommand {
 	 * that is deleted has none. Waits for the broker.
 	 * @param topicId the short id of the topic for which it is stored
 	 */
-	List<KeyDirective> directives(Queue queue, Command stored, String topicId, LetterScanner scanner);
+	List<KeyDirective> directives(Queue queue, Command stored, String topicId, EndedRecords ended,
+			LetterScanner scanner);
 
 	/** The partition in the target of such a command, or null for another target. */
 	static @Nullable TopicPartition partitionOf(String target) {

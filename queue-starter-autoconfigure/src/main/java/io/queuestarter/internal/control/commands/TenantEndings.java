@@ -19,6 +19,7 @@ import org.slf4j.LoggerFactory;
 import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.cluster.TopicAdmin;
 import io.queuestarter.internal.base.log.Text;
+import io.queuestarter.internal.engine.admission.EndedRecords;
 import io.queuestarter.internal.engine.admission.TenantEndDirective;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
@@ -34,6 +35,9 @@ import io.queuestarter.internal.engine.queue.TenantEnding;
  */
 public final class TenantEndings {
 
+	/** The result of an instance that knows that an action is done. */
+	public static final int DONE = TenantProgress.OVER;
+
 	private static final Logger LOGGER = LoggerFactory.getLogger(TenantEndings.class);
 
 	/** Time between two checks of the progress, which may ask the broker. */
@@ -43,6 +47,8 @@ public final class TenantEndings {
 
 	private final Commands commands;
 
+	private final ActionCounts counts;
+
 	private final Runnable wake;
 
 	/** Volatile; by tenant. */
@@ -51,9 +57,10 @@ public final class TenantEndings {
 	/** Volatile; the stored notes of progress, by tenant. */
 	private volatile Map<String, Command> notes = Map.of();
 
-	TenantEndings(Queue queue, Commands commands, Runnable wake) {
+	TenantEndings(Queue queue, Commands commands, ActionCounts counts, Runnable wake) {
 		this.queue = queue;
 		this.commands = commands;
+		this.counts = counts;
 		this.wake = wake;
 	}
 
@@ -61,6 +68,11 @@ public final class TenantEndings {
 	public @Nullable Command on(String tenant) {
 		Run run = this.runs.get(tenant);
 		return (run != null) ? run.stored : null;
+	}
+
+	/** The stored actions, which may be done, the oldest first. */
+	public List<Command> all() {
+		return this.runs.values().stream().map((run) -> run.stored).toList();
 	}
 
 	/** The number of stored actions that are not done. */
@@ -89,7 +101,8 @@ public final class TenantEndings {
 		Map<String, Run> next = new LinkedHashMap<>();
 		byTenant(inForce, Command.Action.END_TENANT).forEach((tenant, stored) -> {
 			Run run = this.runs.get(tenant);
-			next.put(tenant, (run != null && run.stored.isSame(stored)) ? run : new Run(this.queue, stored));
+			next.put(tenant, (run != null && run.stored.isSame(stored)) ? run
+					: new Run(this.queue, stored, this.counts.of(stored)));
 		});
 		next.values()
 			.stream()
@@ -169,6 +182,7 @@ public final class TenantEndings {
 		List<String> sources = run.plan.sources(this.queue);
 		boolean leads = sources.isEmpty() || this.queue.recordsOf(new TopicPartition(sources.getFirst(), 0)) != null;
 		if (before.round() == TenantProgress.OVER) {
+			noteEnd(run);
 			removeWhenShown(run, leads);
 			return;
 		}
@@ -241,10 +255,16 @@ public final class TenantEndings {
 		if (stored.round() <= progress.round()) {
 			TenantProgress next = (stored.round() == progress.round()) ? progress.with(stored.done()) : progress;
 			this.commands.give(next.note(run.plan.tenant(), this.queue.time().brokerNow()));
-			if (next.round() == TenantProgress.OVER) {
-				LOGGER.warn("Queue '{}' has {} all planned records of tenant '{}'", this.queue.id(),
-						run.plan.outcome().pastTense(), Text.oneLine(run.plan.tenant()));
-			}
+		}
+	}
+
+	private void noteEnd(Run run) {
+		if (!run.isEndLogged) {
+			run.isEndLogged = true;
+			this.counts.setDone(run.stored, true);
+			LOGGER.warn("Queue '{}' has {} all planned records of tenant '{}', {} of them on this instance",
+					this.queue.id(), run.plan.outcome().pastTense(), Text.oneLine(run.plan.tenant()),
+					run.directive.ended().count());
 		}
 	}
 
@@ -301,15 +321,17 @@ public final class TenantEndings {
 
 		private boolean isLogged;
 
+		private boolean isEndLogged;
+
 		/** The round of the searches. */
 		private int round;
 
 		private long checkedNanos;
 
-		Run(Queue queue, Command stored) {
+		Run(Queue queue, Command stored, EndedRecords ended) {
 			this.stored = stored;
 			this.plan = TenantPlan.required(stored);
-			this.directive = this.plan.directive(queue, stored);
+			this.directive = this.plan.directive(queue, stored, ended);
 			this.begunNanos = queue.time().nanoTime();
 			this.checkedNanos = this.begunNanos - CHECK_NANOS;
 		}

@@ -29,6 +29,7 @@ import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.ReadAccess;
 import io.queuestarter.internal.control.browse.scan.Scan;
 import io.queuestarter.internal.control.browse.scan.StoppedBy;
+import io.queuestarter.internal.engine.admission.EndedRecords;
 import io.queuestarter.internal.engine.admission.KeyOutcome;
 import io.queuestarter.internal.engine.admission.TenantEndDirective;
 import io.queuestarter.internal.engine.deferred.PartyRule;
@@ -132,12 +133,13 @@ public record TenantPlan(KeyOutcome outcome, String tenant, long planMillis, lon
 	}
 
 	/** Its text leaves the name out, because reports and letters quote it. */
-	TenantEndDirective directive(Queue queue, Command stored) {
+	TenantEndDirective directive(Queue queue, Command stored, EndedRecords ended) {
 		Map<String, String> covered = headersOf(queue);
 		covered.values().removeIf((header) -> !this.headers.contains(hashOf(header)));
 		return new TenantEndDirective(this.tenant, covered, this.ends, this.topicIds, this.latestMillis, this.outcome,
 				stored.operatorAction(), Text.oneLine("records of one tenant " + this.outcome.pastTense() + " by "
-						+ stored.by() + ": " + stored.reason()));
+						+ stored.by() + ": " + stored.reason()),
+				ended);
 	}
 
 	/** The source topics of the plan that the queue still reads. */
@@ -159,7 +161,7 @@ public record TenantPlan(KeyOutcome outcome, String tenant, long planMillis, lon
 	 * for the broker.
 	 */
 	public Count count(Queue queue, Duration timeout) {
-		TenantEndDirective directive = directive(queue, command(Instant.EPOCH, "", ""));
+		TenantEndDirective directive = directive(queue, command(Instant.EPOCH, "", ""), new EndedRecords(this.outcome));
 		Map<TopicPartition, OffsetAndMetadata> commits = queue.cluster().groups().commits(queue.group());
 		Map<TopicPartition, Predicate<ConsumerRecord<byte[], byte[]>>> unfinished = new HashMap<>();
 		List<TopicPartition> partitions = new ArrayList<>(this.ends.keySet());

@@ -15,4 +15,7 @@ public sealed interface EndDirective permits KeyDirective, TenantEndDirective {
 	/** The text for dead letters and cancelled attempts. */
 	String why();
 
+	/** Counts the records that it ends. The directives of one command share it. */
+	EndedRecords ended();
+
 }

@@ -25,8 +25,8 @@ import io.queuestarter.internal.engine.journal.OperatorAction;
  * @param why the text for dead letters and cancelled attempts
  */
 public record KeyDirective(TopicPartition partition, String topicId, Object orderKey, String lane, long firstOffset,
-		long lastOffset, long latestMillis, long dueMillis, KeyOutcome outcome, OperatorAction action,
-		String why) implements EndDirective {
+		long lastOffset, long latestMillis, long dueMillis, KeyOutcome outcome, OperatorAction action, String why,
+		EndedRecords ended) implements EndDirective {
 
 	/** Whether it applies to a record that has its order key. */
 	boolean covers(Delivery delivery, ConsumerRecord<byte[], byte[]> record, TimeSource time) {

@@ -138,7 +138,7 @@ public final class KeyDirectives implements RecordHolder {
 	}
 
 	private boolean skip(Delivery delivery, EndDirective directive) {
-		if (this.interventions.skip(delivery, directive.why())) {
+		if (this.interventions.skip(delivery, directive.why(), directive.ended()::claim)) {
 			this.journal.skipped(delivery, directive.action());
 		}
 		return true;
@@ -149,7 +149,7 @@ public final class KeyDirectives implements RecordHolder {
 		Destination letters = this.routes.deadLetter(delivery);
 		// A failed write is repeated anyway, after a delay.
 		if (letters != null && delivery.state() != DeliveryState.COPY_FAILED) {
-			this.interventions.deadLetter(delivery, letters, directive.why());
+			this.interventions.deadLetter(delivery, letters, directive.why(), directive.ended()::claim);
 		}
 		return letters != null;
 	}

@@ -30,8 +30,8 @@ import io.queuestarter.internal.engine.journal.OperatorAction;
  * that get the same offsets after a truncation
  */
 public record TenantEndDirective(String tenant, Map<String, String> headers, Map<TopicPartition, Long> ends,
-		Map<String, String> topicIds, long latestMillis, KeyOutcome outcome, OperatorAction action,
-		String why) implements EndDirective {
+		Map<String, String> topicIds, long latestMillis, KeyOutcome outcome, OperatorAction action, String why,
+		EndedRecords ended) implements EndDirective {
 
 	/**
 	 * Whether it covers a record in memory. Without the content, the answer may be a

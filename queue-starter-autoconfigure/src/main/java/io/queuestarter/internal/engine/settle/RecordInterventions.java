@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -39,6 +40,9 @@ public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeA
 		ParkedRecords parkedRecords, StuckHandlers stuckHandlers, boolean isOrdered, TimeSource time) {
 
 	private static final Predicate<Attempt> ANY = (attempt) -> true;
+
+	private static final Consumer<Delivery> NOBODY = (delivery) -> {
+	};
 
 	private static final long LONG_DELAY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -159,8 +163,16 @@ public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeA
 	 * @return {@code false} if the record is already settled, released or being written
 	 */
 	public boolean deadLetter(Delivery delivery, Destination destination, String why) {
-		return write(delivery, destination, failure(delivery, DeadLetterReason.OPERATOR, why))
-				|| delivery.refetchThen(() -> deadLetter(delivery, destination, why));
+		return deadLetter(delivery, destination, why, NOBODY);
+	}
+
+	/** Also tells a listener once the record is claimed, before its letter is written. */
+	public boolean deadLetter(Delivery delivery, Destination destination, String why, Consumer<Delivery> onClaim) {
+		Failure failure = failure(delivery, DeadLetterReason.OPERATOR, why);
+		return intervene(delivery, true, ANY, failure.error(), () -> {
+			onClaim.accept(delivery);
+			return publish(delivery, destination, failure);
+		}) || delivery.refetchThen(() -> deadLetter(delivery, destination, why, onClaim));
 	}
 
 	/**
@@ -189,10 +201,17 @@ public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeA
 	 * @return {@code false} if the record is already settled, released or being written
 	 */
 	public boolean skip(Delivery delivery, String why) {
+		return skip(delivery, why, NOBODY);
+	}
+
+	/** Also tells a listener once the record is claimed, before it is settled. */
+	public boolean skip(Delivery delivery, String why, Consumer<Delivery> onClaim) {
 		TaskQueue<Delivery> queue = delivery.queue();
 		boolean isFirst = queue != null && !queue.isFollower(delivery);
-		boolean isSkipped = intervene(delivery, false, ANY, new QueueException(why, null),
-				() -> delivery.settle(DeliveryState.DECIDING));
+		boolean isSkipped = intervene(delivery, false, ANY, new QueueException(why, null), () -> {
+			onClaim.accept(delivery);
+			return delivery.settle(DeliveryState.DECIDING);
+		});
 		if (isSkipped && isFirst) {
 			this.stuckHandlers.freeKeyOf(delivery);
 		}

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.base.names.ReportPartitions;
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.control.commands.Commands;
 import io.queuestarter.internal.control.jobs.model.JobView;
 import io.queuestarter.internal.engine.consumer.snapshot.BacklogFigures;
 import io.queuestarter.internal.engine.consumer.snapshot.KeyFigures;
@@ -341,11 +342,16 @@ public final class Reporter {
 					.map((lane) -> new Status.Lane(lane.name(), lane.inFlight(), lane.limit(), lane.outstanding(),
 							lane.outcomes().acknowledgedCount()))
 					.toList(),
-				new Status.Followed(QueueControl.of(own).commands().followed().stream().map(Command::id).toList(),
-						QueueControl.of(own).commands().results(), own.deadLetterPaused(true)),
-				this.rates, this.tenantLoans, tenantDelays(), this.instance.deadLetters().depth(own),
+				followed(), this.rates, this.tenantLoans, tenantDelays(), this.instance.deadLetters().depth(own),
 				this.instance.deadLetters().age(), tenants, this.outcomes.recent(), true, StuckCalls.of(own),
 				this.instance.application(), Keys.of(keys), messages.byPosition());
+	}
+
+	/** The counts come last, so that they are final if a result says "done". */
+	private Status.Followed followed() {
+		Commands commands = QueueControl.of(this.queue).commands();
+		return new Status.Followed(commands.followed().stream().map(Command::id).toList(), commands.results(),
+				this.queue.deadLetterPaused(true), commands.keyCommands().counts().report());
 	}
 
 	private Map<String, Map<String, Long>> tenantDelays() {

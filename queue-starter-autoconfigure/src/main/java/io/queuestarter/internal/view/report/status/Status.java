@@ -7,6 +7,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.control.commands.ActionReport;
 import io.queuestarter.internal.engine.consumer.snapshot.BacklogFigures;
 import io.queuestarter.internal.engine.delivery.ErrorMessage;
 import io.queuestarter.internal.engine.delivery.WaitReason;
@@ -106,8 +107,9 @@ public record Status(String instance, QueueState state, Load load, LimitReason l
 	 * @param results for other commands, the number of records or jobs that were affected
 	 * @param toGiveUp number of records that wait for the end of an outage, and that the
 	 * command {@code give-up} would dead-letter
+	 * @param actions how many records the actions on keys and tenants have ended
 	 */
-	public record Followed(List<String> inForce, Map<String, Integer> results, int toGiveUp) {
+	public record Followed(List<String> inForce, Map<String, Integer> results, int toGiveUp, ActionReport actions) {
 	}
 
 }

@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
@@ -138,6 +139,11 @@ public record Group(List<Report> reports, @Nullable String problem) {
 			.map((report) -> report.status().commands().results().get(command.id()))
 			.filter(Objects::nonNull)
 			.toList();
+	}
+
+	/** The ids of the results of the instances that still report. */
+	public Stream<String> resultIds() {
+		return fresh().stream().flatMap((report) -> report.status().commands().results().keySet().stream());
 	}
 
 	/**

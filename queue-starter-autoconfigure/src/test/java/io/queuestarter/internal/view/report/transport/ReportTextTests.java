@@ -14,6 +14,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.control.commands.ActionReport;
 import io.queuestarter.internal.control.jobs.model.JobView;
 import io.queuestarter.internal.engine.consumer.snapshot.BacklogFigures;
 import io.queuestarter.internal.engine.delivery.ErrorMessage;
@@ -86,7 +87,9 @@ class ReportTextTests {
 				List.of(new PartitionStatus("a.b-0", "a.b-0", false, true, -1, 0, 9, 9, 0, 1, 0, Duration.ofSeconds(3),
 						null, "012", List.of(record), List.of(new PartitionStatus.Span(0, 0, null, null)), 1,
 						List.of(new PartitionStatus.Gap(0, 5)), 2, true)),
-				List.of(), new Status.Followed(List.of(), Map.of(text, 0), 0),
+				List.of(), new Status.Followed(List.of(), Map.of(text, 0), 0,
+						new ActionReport(Map.of(text, new ActionReport.Count(0, false)),
+								List.of(new ActionReport.Done(text, Instant.EPOCH, "ann", "")))),
 				Map.of("", new RateShare.Use(0, Map.of("x", 0.25))),
 				new TenantLoans(Map.of("k", 0.5), Map.of("x", Map.of("l", 0.25))), Map.of("test", Map.of("a1", 9_000L)),
 				0L, Duration.ZERO,
