@@ -19,8 +19,10 @@ import io.queuestarter.internal.actuate.answer.CommandResult;
 import io.queuestarter.internal.actuate.answer.KeyList;
 import io.queuestarter.internal.actuate.answer.PartitionRecords;
 import io.queuestarter.internal.actuate.answer.Problem;
+import io.queuestarter.internal.actuate.answer.ProblemException;
 import io.queuestarter.internal.actuate.answer.QueueDetail;
 import io.queuestarter.internal.actuate.answer.QueueSummary;
+import io.queuestarter.internal.actuate.answer.RecordActions;
 import io.queuestarter.internal.actuate.answer.TenantList;
 import io.queuestarter.internal.actuate.command.DeadLetterActions;
 import io.queuestarter.internal.actuate.command.GroupCommands;
@@ -31,6 +33,7 @@ import io.queuestarter.internal.actuate.command.TenantActions;
 import io.queuestarter.internal.actuate.content.ContentView;
 import io.queuestarter.internal.actuate.content.GroupContents;
 import io.queuestarter.internal.actuate.content.TenantNames;
+import io.queuestarter.internal.actuate.content.TypedKey;
 import io.queuestarter.internal.actuate.guard.NotOnCloudFoundry;
 import io.queuestarter.internal.actuate.guard.OperationGuard;
 import io.queuestarter.internal.actuate.guard.PayloadAccess;
@@ -39,14 +42,18 @@ import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
 import io.queuestarter.internal.control.browse.scan.RecordLookup;
+import io.queuestarter.internal.control.browse.search.ContentReader;
 import io.queuestarter.internal.control.browse.search.InvalidParameterException;
 import io.queuestarter.internal.control.topics.GroupPartition;
+import io.queuestarter.internal.engine.consumer.snapshot.KeyPlace;
+import io.queuestarter.internal.engine.consumer.snapshot.KeyQuestion;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.spring.outbox.OutboxStatus;
 import io.queuestarter.internal.spring.outbox.OutboxWatch;
 import io.queuestarter.internal.view.observe.DeadLetterWatch;
 import io.queuestarter.internal.view.observe.Doctor;
 import io.queuestarter.internal.view.report.Reports;
+import io.queuestarter.internal.view.report.status.Keys;
 import io.queuestarter.internal.view.report.status.TenantStatus;
 import io.queuestarter.internal.view.report.verdict.Group;
 import io.queuestarter.internal.view.report.verdict.GroupSummary;
@@ -155,20 +162,27 @@ public class QueuesEndpoint {
 	 * the last hour, or {@code access} for what the user may see
 	 * @param securityContext the user
 	 * @param name with {@code tenants}, the one tenant to show; empty for the records
-	 * without a tenant
+	 * without a tenant. With {@code keys}, the one key to show
+	 * @param after with {@code keys}, shows a page of all failing keys: {@code start}, or
+	 * the {@code next} of the page before
 	 * @return the {@link PartitionRecords} or the other view; {@code null} if the queue
 	 * does not exist, or no instance reports on the partition
 	 */
 	@ReadOperation
 	public @Nullable Object records(@Selector String id, @Selector String partition,
-			@Nullable SecurityContext securityContext, @Nullable String name) {
+			@Nullable SecurityContext securityContext, @Nullable String name, @Nullable String after) {
 		Queue queue = this.queues.find(id).orElse(null);
 		if (queue == null) {
 			return null;
 		}
 		ContentView contents = this.access.contents(queue, securityContext, MAX_CONTENT_LENGTH);
-		if (StringUtils.hasLength(name) && !partition.equals("tenants")) {
-			throw new InvalidParameterException("name", name, List.of("omit it unless the path ends in /tenants"));
+		if (StringUtils.hasLength(name) && !partition.equals("tenants") && !partition.equals("keys")) {
+			throw new InvalidParameterException("name", name,
+					List.of("omit it unless the path ends in /tenants or /keys"));
+		}
+		if (StringUtils.hasLength(after) && (!partition.equals("keys") || StringUtils.hasLength(name))) {
+			throw new InvalidParameterException("after", after,
+					List.of("omit it unless the path ends in /keys, and there is no name"));
 		}
 		return switch (partition) {
 			case "access" ->
@@ -177,9 +191,42 @@ public class QueuesEndpoint {
 			case "history" -> this.reports.history(queue);
 			case "tenants" -> (name != null) ? tenant(queue, name, contents, securityContext)
 					: TenantList.worst(contentsOnAll(queue, contents), this.tenantNames);
-			case "keys" -> KeyList.of(queue, contentsOnAll(queue, contents));
+			case "keys" -> StringUtils.hasLength(name) ? key(queue, name, contents, securityContext)
+					: StringUtils.hasLength(after) ? failingKeys(queue, after, contents)
+							: KeyList.of(queue, contentsOnAll(queue, contents));
 			default -> PartitionRecords.of(queue, partition, contentsOnAll(queue, contents));
 		};
+	}
+
+	private KeyList failingKeys(Queue queue, String after, ContentView contents) {
+		KeyPlace place = KeyPlace.parse(after);
+		if (place == null) {
+			throw new InvalidParameterException("after", after, List.of("start", "the 'next' of the page before"));
+		}
+		return keys(queue, new KeyQuestion.FailingAfter(place), contents);
+	}
+
+	private KeyList key(Queue queue, String name, ContentView contents, @Nullable SecurityContext user) {
+		this.access.requireKeyLookup(user);
+		if (!RecordActions.isByKey(queue)) {
+			throw new InvalidParameterException("name", name,
+					List.of("omit it, because the queue has no order by key; endpoint queuesearch finds any key"));
+		}
+		TypedKey typed = new TypedKey(queue, new ContentReader(queue), name);
+		KeyList found = keys(queue, KeyQuestion.Named.of(Keys.saltOf(queue), typed.candidates()), contents);
+		if (found.keys().isEmpty() && !typed.isCertain()) {
+			throw new ProblemException("queue/key-not-text", "Key cannot be looked up", 400,
+					"The keys of queue '" + queue.id() + "' are no text, and this name is no whole number that"
+							+ " their deserializer reads. So it is unknown whether that key has unfinished records.",
+					"List the failing keys with after=start, or search for the key at endpoint queuesearch.");
+		}
+		return found;
+	}
+
+	private KeyList keys(Queue queue, KeyQuestion question, ContentView contents) {
+		Group group = this.reports.withKeys(queue, question);
+		return KeyList.answering(question,
+				new GroupContents(queue, group, contents, this.lookup, this.lookup.deadline()));
 	}
 
 	private TenantList tenant(Queue queue, String given, ContentView contents, @Nullable SecurityContext user) {

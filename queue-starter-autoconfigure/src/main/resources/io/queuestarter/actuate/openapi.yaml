@@ -78,6 +78,8 @@ paths:
       summary: Show the keys that wait in a queue with order by key
       parameters:
         - $ref: '#/components/parameters/queue'
+        - { name: after, in: query, schema: { type: string }, description: "Shows all failing keys, 20 at a time, by partition and first offset: `start`, or the `next` of the page before" }
+        - { name: name, in: query, schema: { type: string }, description: "The whole key to show, in each lane and partition where a polled record of it has been unfinished for a second: text, a whole number, or raw bytes as base64. It needs the right to look up keys" }
       responses:
         '200': { description: The keys, content: { application/json: { schema: { $ref: '#/components/schemas/KeyList' } } } }
         '404': { description: No such queue }
@@ -774,14 +776,15 @@ components:
       description: "The keys of a queue that wait, on all instances"
       x-java: KeyList
       type: object
-      required: [keys, failing, behindFailing, deferred, complete, actions]
+      required: [keys, failing, behindFailing, deferred, complete, actions, next]
       properties:
-        keys: { type: array, items: { $ref: '#/components/schemas/Key' }, x-right: read, description: "The ten that have failed longest, the ten deepest and the ten oldest; none unless the queue has `ordering: key`" }
+        keys: { type: array, items: { $ref: '#/components/schemas/Key' }, x-right: read, description: "The ten that have failed longest, the ten deepest and the ten oldest; or those for `after` or `name`. None unless the queue has `ordering: key`" }
         failing: { type: integer, x-right: read, description: "Number of all keys whose first record has failed" }
         behindFailing: { type: integer, format: int64, x-right: read, description: "Number of their unfinished records" }
         deferred: { type: integer, x-right: read, description: "Number of all deferred keys" }
-        complete: { type: boolean, x-right: read, description: "Whether the reports cover all source partitions" }
+        complete: { type: boolean, x-right: read, description: "Whether the reports cover all source partitions, and each instance has answered `after` or `name`" }
         actions: { type: array, items: { $ref: '#/components/schemas/KeyAction' }, x-right: read, description: "The actions on keys that are in force, or were done within the last minute" }
+        next: { type: [string, 'null'], x-right: read, description: "The value of `after` for the next page; null on the last page, and without `after`" }
     Key:
       description: "The unfinished records of one key"
       x-java: KeyList.KeyDetail

@@ -12,6 +12,7 @@ import io.queuestarter.internal.actuate.content.ContentView;
 import io.queuestarter.internal.actuate.content.GroupContents;
 import io.queuestarter.internal.control.browse.scan.RecordLookup;
 import io.queuestarter.internal.control.browse.search.ContentReader;
+import io.queuestarter.internal.engine.consumer.snapshot.KeyQuestion;
 import io.queuestarter.internal.view.report.verdict.Group;
 
 /** Sends an operator's requests for keys to any instance. */
@@ -37,6 +38,11 @@ record KeyRequests(World world) {
 
 	KeyList list(Instance receiver) {
 		return KeyList.of(receiver.queue, contents(receiver, receiver.reports.of(receiver.queue), true));
+	}
+
+	KeyList ask(Instance receiver, KeyQuestion question) {
+		Group group = this.world.operator.request(receiver, () -> receiver.reports.withKeys(receiver.queue, question));
+		return KeyList.answering(question, contents(receiver, group, true));
 	}
 
 	static GroupContents contents(Instance receiver, Group group, boolean isShown) {

@@ -9,6 +9,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import io.queuestarter.internal.actuate.answer.KeyPlan;
+import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.engine.consumer.snapshot.KeyFigures;
 import io.queuestarter.internal.view.report.verdict.Verdict;
 
@@ -101,6 +103,27 @@ class LatestReportTests {
 		Trip correction = change("a");
 		this.world.run(1_000);
 		assertThat(correction.successes).isOne();
+	}
+
+	@Test
+	void actionOnAllFailingKeysEndsAnUntriedRecordWhosePredecessorHasFailed() {
+		start(this.setup);
+		change("a").isPoison = true;
+		this.world.run(2_000);
+		this.world.operator.pause("");
+		Trip untried = change("a");
+		untried.command = Command.Action.DEAD_LETTER;
+		this.world.run(2_000);
+		KeyRequests requests = new KeyRequests(this.world);
+		Instance instance = this.world.instances.getFirst();
+
+		KeyPlan plan = requests.plan(instance, "dead-letter-failing-keys", null).plan();
+
+		assertThat(keys().failing()).isOne();
+		assertThat(plan.keys()).isOne();
+		assertThat(requests.execute(instance, "dead-letter-failing-keys", plan).ended()).isOne();
+		assertThat(untried.starts).isEmpty();
+		assertThat(untried.letter).isNotNull();
 	}
 
 	private void start(Setup chosen) {

@@ -22,6 +22,7 @@ import io.queuestarter.internal.control.commands.KeyCommand;
 import io.queuestarter.internal.control.commands.KeyCommands;
 import io.queuestarter.internal.engine.admission.KeyOutcome;
 import io.queuestarter.internal.engine.consumer.snapshot.KeyFigures;
+import io.queuestarter.internal.engine.consumer.snapshot.KeyQuestion;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.view.report.EndedCount;
 import io.queuestarter.internal.view.report.status.KeyStatus;
@@ -32,32 +33,51 @@ import io.queuestarter.internal.view.report.verdict.Group;
 /**
  * The keys of a queue that wait, on all instances.
  *
- * @param keys the ten that have failed longest, the ten deepest and the ten oldest; none
- * unless the queue has {@code ordering: key}
+ * @param keys the ten that have failed longest, the ten deepest and the ten oldest; or
+ * those that were asked for. None unless the queue has {@code ordering: key}
  * @param failing number of all keys whose first record has failed
  * @param behindFailing number of their unfinished records
  * @param deferred number of all deferred keys
- * @param complete whether the reports cover all source partitions
+ * @param complete whether the reports cover all source partitions, and each instance has
+ * answered
  * @param actions the actions on keys that are in force, or were done within the last
  * minute
+ * @param next the cursor for the next page of failing keys, or {@code null}
  */
 public record KeyList(List<KeyDetail> keys, int failing, long behindFailing, int deferred, boolean complete,
-		List<KeyAction> actions) {
+		List<KeyAction> actions, @Nullable String next) {
 
+	/** The keys that the instances list by themselves. */
 	public static KeyList of(Queue queue, GroupContents contents) {
+		Group group = contents.group();
+		return of(KeyFigures.select(group.keys(), Group.OwnedKey::failingFor, (key) -> key.status().records(),
+				(key) -> key.status().sent()), group.isComplete(), null, queue, contents);
+	}
+
+	/** The keys that the instances have answered with. */
+	public static KeyList answering(KeyQuestion question, GroupContents contents) {
+		Group group = contents.group();
+		List<Group.OwnedKey> found = group.keys((keys) -> keys.answer(question))
+			.stream()
+			.sorted(Comparator.comparing((key) -> key.status().place()))
+			.toList();
+		List<Group.OwnedKey> page = found.stream().limit(KeyQuestion.PAGE_SIZE).toList();
+		boolean hasMore = found.size() > page.size();
+		boolean hasPages = question instanceof KeyQuestion.FailingAfter;
+		boolean isAnswered = group.fresh().stream().allMatch((report) -> report.status().keys().covers(question));
+		return of(page, group.isComplete() && isAnswered && (hasPages || !hasMore),
+				(hasPages && hasMore) ? page.getLast().status().place().text() : null, contents.queue(), contents);
+	}
+
+	private static KeyList of(List<Group.OwnedKey> keys, boolean isComplete, @Nullable String next, Queue queue,
+			GroupContents contents) {
 		Group group = contents.group();
 		Instant now = queue.time().brokerNow();
 		List<Keys> reported = group.fresh().stream().map((report) -> report.status().keys()).toList();
-		return new KeyList(
-				KeyFigures
-					.select(group.keys(), Group.OwnedKey::failingFor, (key) -> key.status().records(),
-							(key) -> key.status().sent())
-					.stream()
-					.map((key) -> KeyDetail.of(queue, key, contents, now))
-					.toList(),
+		return new KeyList(keys.stream().map((key) -> KeyDetail.of(queue, key, contents, now)).toList(),
 				reported.stream().mapToInt(Keys::failing).sum(), reported.stream().mapToLong(Keys::behindFailing).sum(),
 				group.partitions().values().stream().mapToInt((owned) -> owned.status().deferredKeys()).sum(),
-				group.isComplete(), actionsOf(queue, group));
+				isComplete, actionsOf(queue, group), next);
 	}
 
 	private static List<KeyAction> actionsOf(Queue queue, Group group) {

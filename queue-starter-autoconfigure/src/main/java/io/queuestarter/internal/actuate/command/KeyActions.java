@@ -3,6 +3,7 @@ package io.queuestarter.internal.actuate.command;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -35,12 +36,15 @@ import io.queuestarter.internal.control.commands.KeyCommand;
 import io.queuestarter.internal.control.commands.KeyCommands;
 import io.queuestarter.internal.control.jobs.model.PlanEnds;
 import io.queuestarter.internal.engine.admission.KeyOutcome;
+import io.queuestarter.internal.engine.consumer.snapshot.KeyPlace;
+import io.queuestarter.internal.engine.consumer.snapshot.KeyQuestion;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.view.report.EndedCount;
 import io.queuestarter.internal.view.report.Reports;
 import io.queuestarter.internal.view.report.status.KeyStatus;
+import io.queuestarter.internal.view.report.status.Keys;
 import io.queuestarter.internal.view.report.status.PartitionStatus;
 import io.queuestarter.internal.view.report.verdict.Group;
 import io.queuestarter.internal.view.search.KeyScan;
@@ -113,15 +117,18 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 		}
 		String topic = nameWithId(queue, partition.topic());
 		long offset = Long.parseLong(target.substring(target.lastIndexOf('@') + 1));
-		Group group = this.reports.of(queue);
 		Duration timeout = this.browser.settings().timeout();
-		List<KeyStatus> listed = group.keys()
+		ConsumerRecord<byte[], byte[]> named = read(queue, partition, offset);
+		KeyQuestion question = (named != null)
+				? KeyQuestion.Named.of(Keys.saltOf(queue), Collections.singleton(named.key()).stream())
+				: new KeyQuestion.At(new KeyPlace(partition, offset));
+		Group group = reportsOn(queue, partition + "@" + offset, question);
+		List<KeyStatus> listed = group.keys((keys) -> keys.covers(question) ? keys.answer(question) : keys.listed())
 			.stream()
 			.map(Group.OwnedKey::status)
 			.filter((key) -> key.source().equals(partition.toString()))
 			.toList();
 		KeyStatus atTarget = listed.stream().filter((key) -> key.firstOffset() == offset).findAny().orElse(null);
-		ConsumerRecord<byte[], byte[]> named = read(queue, partition, offset);
 		// Compaction may have deleted the first record, which the owner still has.
 		ConsumerRecord<byte[], byte[]> first = (named == null && atTarget != null)
 				? read(queue, partition, atTarget.lastOffset()) : named;
@@ -141,6 +148,13 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 				new PlanEnds(Map.of(), Map.of()));
 		return new WebEndpointResponse<>(new CommandResult(false, FailingKeyActions.ONLY_A_PLAN,
 				describe(queue, id, scan.command(outcomeOf(name)), first, contents)));
+	}
+
+	/** Asks the instances only if none of them lists a key that begins at the target. */
+	private Group reportsOn(Queue queue, String target, KeyQuestion question) {
+		Group group = this.reports.of(queue);
+		boolean isListed = group.keys().stream().anyMatch((key) -> target.equals(key.status().sourcePosition()));
+		return isListed ? group : this.reports.withKeys(queue, question);
 	}
 
 	/** Whether the topics of a plan still have their ids. Waits for the broker. */
@@ -174,7 +188,7 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 		}
 	}
 
-	/** The listed key to which a record belongs, or null. */
+	/** The reported key to which a record belongs, or null. */
 	private @Nullable KeyStatus withSameKey(Queue queue, ConsumerRecord<byte[], byte[]> record,
 			List<KeyStatus> listed) {
 		String lane = queue.settings().lanes().rules().of(record.headers()).lane();

@@ -38,6 +38,15 @@ public record PayloadAccess(Predicate<SecurityContext> viewers, Predicate<Securi
 		return isShownTo(user) || (user != null && this.keySearchers.test(user));
 	}
 
+	/** Refuses to find a key by name, because that would reveal that it exists. */
+	public void requireKeyLookup(@Nullable SecurityContext user) {
+		if (!maySearchKeys(user)) {
+			throw new ProblemException("queue/payloads-hidden", "Payloads are hidden", 403,
+					"You may not see or look up keys, so you cannot find a key by 'name'.",
+					"See kafka-queue.dlq.show-payloads and kafka-queue.dlq.key-lookup, and the roles for each.");
+		}
+	}
+
 	/** Refuses to find a tenant by name, because that would reveal a hidden header. */
 	public void requireTenantNames(@Nullable SecurityContext user) {
 		if (!isShownTo(user)) {

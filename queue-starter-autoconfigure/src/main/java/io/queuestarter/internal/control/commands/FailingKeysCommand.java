@@ -28,6 +28,7 @@ import io.queuestarter.internal.control.browse.scan.Scan;
 import io.queuestarter.internal.engine.admission.EndedRecords;
 import io.queuestarter.internal.engine.admission.KeyDirective;
 import io.queuestarter.internal.engine.admission.KeyOutcome;
+import io.queuestarter.internal.engine.consumer.snapshot.KeyWatch;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
@@ -172,7 +173,7 @@ public record FailingKeysCommand(KeyOutcome outcome, TopicPartition partition, l
 		List<KeyDirective> directives = new ArrayList<>();
 		NavigableSet<Long> unknown = new TreeSet<>(this.samples);
 		OpenRecords records = queue.recordsOf(this.partition);
-		for (Delivery first : (records != null) ? records.failingKeys() : List.<Delivery>of()) {
+		for (Delivery first : (records != null) ? KeyWatch.failingIn(records) : List.<Delivery>of()) {
 			if (first.timestamp() <= this.latestMillis && unknown.remove(first.offset())) {
 				directives.add(directive(stored, topicId, ended, Objects.requireNonNull(first.orderKey()),
 						first.context().lane(), first.offset()));

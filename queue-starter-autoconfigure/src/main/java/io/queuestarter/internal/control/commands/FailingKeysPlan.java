@@ -15,6 +15,7 @@ import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.internal.base.cluster.TopicAdmin;
 import io.queuestarter.internal.engine.admission.KeyOutcome;
+import io.queuestarter.internal.engine.consumer.snapshot.KeyWatch;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.queue.Queue;
@@ -43,7 +44,7 @@ public final class FailingKeysPlan {
 		boolean needsLetters = request.action().keyOutcome() == KeyOutcome.DEAD_LETTER;
 		Map<String, Integer> results = new LinkedHashMap<>(Map.of(request.id(), 1));
 		for (OpenRecords records : queue.records()) {
-			List<Long> offsets = records.failingKeys()
+			List<Long> offsets = KeyWatch.failingIn(records)
 				.stream()
 				.filter((first) -> !needsLetters || queue.lanes().admission().deadLetterOf(first) != null)
 				.map(Delivery::offset)

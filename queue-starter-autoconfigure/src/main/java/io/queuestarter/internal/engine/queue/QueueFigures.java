@@ -15,6 +15,7 @@ import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.admission.MaxAgeRule;
 import io.queuestarter.internal.engine.consumer.snapshot.BacklogFigures;
 import io.queuestarter.internal.engine.consumer.snapshot.KeyFigures;
+import io.queuestarter.internal.engine.consumer.snapshot.KeyQuestion;
 import io.queuestarter.internal.engine.consumer.snapshot.KeyWatch;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
@@ -67,6 +68,14 @@ public final class QueueFigures {
 	public KeyFigures keys() {
 		return (this.keys != null) ? this.keys.figures(this.consumers.records(), this.consumers.partitions())
 				: KeyFigures.NONE;
+	}
+
+	/** The same, with answers to the questions of operators. */
+	public KeyFigures keys(List<KeyQuestion> questions) {
+		if (this.keys != null) {
+			this.keys.ask(questions);
+		}
+		return keys();
 	}
 
 	/**

@@ -29,6 +29,7 @@ import io.queuestarter.internal.control.jobs.DeadLetterJobs;
 import io.queuestarter.internal.control.jobs.JobCommands;
 import io.queuestarter.internal.control.jobs.model.JobView;
 import io.queuestarter.internal.control.topics.LogBoundsReader;
+import io.queuestarter.internal.engine.consumer.snapshot.KeyQuestion;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
@@ -42,6 +43,8 @@ import io.queuestarter.internal.view.report.exchange.Reporter;
 import io.queuestarter.internal.view.report.journal.JournalLookup;
 import io.queuestarter.internal.view.report.status.Application;
 import io.queuestarter.internal.view.report.status.MessagePolicy;
+import io.queuestarter.internal.view.report.status.Report;
+import io.queuestarter.internal.view.report.status.Status;
 import io.queuestarter.internal.view.report.transport.ReceivedReports;
 import io.queuestarter.internal.view.report.transport.ReportKey.Kind;
 import io.queuestarter.internal.view.report.verdict.Group;
@@ -274,11 +277,18 @@ public final class Reports implements AutoCloseable {
 	 * tenant. If some do not list it, this asks them, and waits up to ten seconds.
 	 */
 	public Group withTenant(Queue queue, String tenantId) {
-		Predicate<Group> isAnswered = (group) -> group.fresh()
-			.stream()
-			.map((report) -> report.status().tenants())
-			.allMatch((tenants) -> !tenants.isReported() || tenants.covers(tenantId));
 		reporter(queue).want(tenantId);
+		return withAnswers(queue, (status) -> !status.tenants().isReported() || status.tenants().covers(tenantId));
+	}
+
+	/** The same for a question about keys. */
+	public Group withKeys(Queue queue, KeyQuestion question) {
+		reporter(queue).want(question);
+		return withAnswers(queue, (status) -> status.keys().known() == null || status.keys().covers(question));
+	}
+
+	private Group withAnswers(Queue queue, Predicate<Status> needsNoWait) {
+		Predicate<Group> isAnswered = (group) -> group.fresh().stream().map(Report::status).allMatch(needsNoWait);
 		Group group = of(queue);
 		if (isAnswered.test(group)) {
 			return group;

@@ -1,13 +1,17 @@
 package io.queuestarter.internal.actuate.command;
 
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.LongDeserializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -20,6 +24,7 @@ import io.queuestarter.testkit.Checkout;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -46,6 +51,12 @@ class KeyActionsTests {
 			assertThat(keys.at("/keys/0/nullKey")).isEqualTo("false");
 			assertThat(keys.at("/keys/0/message")).isEqualTo("Locked; caused by: row 12");
 
+			assertThat(Stream.of("after=start", "name=" + new String(LONG_KEY, StandardCharsets.UTF_8)))
+				.allMatch((query) -> this.api.get(http, "queues/ledger/keys?" + query)
+					.at("/keys/0/message")
+					.startsWith("Locked"));
+			assertThat(Stream.of("keys?after=7", "keys?after=start&name=a", "tenants?after=start"))
+				.allMatch((path) -> http.get("queues/ledger/" + path).status() == 400);
 			assertThat(act(http, "dead-letter-key", "target", this.topic + "-0@1").at("/type"))
 				.isEqualTo("queue/not-first-of-key");
 			assertThat(act(http, "dead-letter-key", "target", this.topic + "-0@99").status()).isEqualTo(404);
@@ -140,6 +151,8 @@ class KeyActionsTests {
 				.until(() -> http.get("queues/ledger").at("/summary/all/verdict/text").startsWith("Offset 0 has held"));
 
 			assertThat(http.get("queues/ledger/keys").at("/keys/0/key")).isEqualTo("***");
+			assertThat(http.get("queues/ledger/keys?after=start").at("/keys/0/key")).isEqualTo("***");
+			assertThat(http.get("queues/ledger/keys?name=acct-7").status()).isEqualTo(403);
 			assertThat(http.get("queues/ledger/keys").json().at("/keys/0/actions").toString())
 				.isEqualTo("[\"retry\",\"skip\",\"skip-key\"]");
 			assertThat(act(http, "dead-letter-key", "target", this.topic + "-0@0").status()).isEqualTo(409);
@@ -147,6 +160,21 @@ class KeyActionsTests {
 					http.get("queues/ledger/" + this.topic + "-0"),
 					act(http, "skip-key", "target", this.topic + "-0@0")))
 				.allSatisfy((answer) -> assertThat(answer.body()).doesNotContain("acct-7", "Locked"));
+		}
+	}
+
+	@Test
+	@Variant(of = "actionTakesOnlyTheExactKeyUpToThePlansLastOffset")
+	void numberIsFoundByNameAndOtherNamesAreNotTakenForAbsentKeys() {
+		send(ByteBuffer.allocate(Long.BYTES).putLong(42).array(), "bad");
+		try (QueueApp app = app().with("spring.kafka.consumer.key-deserializer", LongDeserializer.class.getName())
+			.start()) {
+			Http http = Http.actuator(app);
+			RigService.patiently().until(() -> http.get("queues/ledger/keys").at("/failing").equals("1"));
+
+			assertThat(http.get("queues/ledger/keys?name=42").at("/keys/0/target")).isEqualTo(this.topic + "-0@0");
+			assertThat(http.get("queues/ledger/keys?name=43").json().get("keys").toString()).isEqualTo("[]");
+			assertThat(http.get("queues/ledger/keys?name=acct-7").at("/type")).isEqualTo("queue/key-not-text");
 		}
 	}
 

@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
@@ -20,11 +21,15 @@ import org.jspecify.annotations.Nullable;
  * @param behindFailing number of their unfinished records
  * @param deepest highest number of unfinished records of one key
  * @param listed the {@link #select selected} keys
+ * @param known number of keys that a question can find: those that wait, and those whose
+ * first record was polled a second ago or earlier
+ * @param answers the keys for each {@link KeyQuestion}, by its text
  */
-public record KeyFigures(int failing, Duration longestFailing, long behindFailing, long deepest, List<KeyView> listed) {
+public record KeyFigures(int failing, Duration longestFailing, long behindFailing, long deepest, List<KeyView> listed,
+		int known, Map<String, List<KeyView>> answers) {
 
 	/** No key waits. */
-	public static final KeyFigures NONE = new KeyFigures(0, Duration.ZERO, 0, 0, List.of());
+	public static final KeyFigures NONE = new KeyFigures(0, Duration.ZERO, 0, 0, List.of(), 0, Map.of());
 
 	private static final int LISTED_OF_EACH_KIND = 10;
 

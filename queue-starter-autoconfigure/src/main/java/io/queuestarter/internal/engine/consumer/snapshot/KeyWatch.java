@@ -3,6 +3,7 @@ package io.queuestarter.internal.engine.consumer.snapshot;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -11,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -28,8 +30,8 @@ import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
 
 /**
  * Groups the unfinished records of a queue by key, for operators. It works only when it
- * is asked, and at most once a second. The rate of a key follows from two such looks.
- * <em>Thread-safe.</em>
+ * is asked, and at most once a second unless there is a new question. The rate of a key
+ * follows from two such looks. <em>Thread-safe.</em>
  */
 public final class KeyWatch {
 
@@ -49,7 +51,10 @@ public final class KeyWatch {
 	@GuardedBy("this")
 	private long lookedNanos;
 
-	/** For the listed keys. */
+	@GuardedBy("this")
+	private List<KeyQuestion> questions = List.of();
+
+	/** For the listed keys, and those in answers. */
 	@GuardedBy("this")
 	private Map<LaneKey, Pace> paces = Map.of();
 
@@ -57,18 +62,34 @@ public final class KeyWatch {
 		this.time = time;
 	}
 
+	/** Sets the questions that the figures answer from now on. */
+	public synchronized void ask(List<KeyQuestion> current) {
+		if (!this.questions.containsAll(current)) {
+			this.latest = null;
+		}
+		this.questions = current;
+	}
+
 	public synchronized KeyFigures figures(List<OpenRecords> partitions, List<PartitionView> views) {
 		long now = this.time.nanoTime();
 		KeyFigures figures = this.latest;
 		if (figures == null || now - this.lookedNanos >= MIN_INTERVAL_NANOS) {
-			figures = look(backlogsOf(partitions, now), views, now);
+			figures = look(backlogsOf(partitions), views, now);
 			this.latest = figures;
 			this.lookedNanos = now;
 		}
 		return figures;
 	}
 
-	private static List<Backlog> backlogsOf(List<OpenRecords> partitions, long now) {
+	/** The first record of each failing key in a partition; none in a side partition. */
+	public static List<Delivery> failingIn(OpenRecords partition) {
+		return backlogsOf(List.of(partition)).stream()
+			.filter((backlog) -> backlog.hasFailed && backlog.first.source().equals(partition.partition()))
+			.map((backlog) -> backlog.first)
+			.toList();
+	}
+
+	private static Collection<Backlog> backlogsOf(List<OpenRecords> partitions) {
 		Map<LaneKey, Backlog> backlogs = new LinkedHashMap<>();
 		for (OpenRecords partition : partitions) {
 			partition.forEach((delivery) -> {
@@ -81,7 +102,7 @@ public final class KeyWatch {
 				}
 			});
 		}
-		return backlogs.values().stream().filter((backlog) -> backlog.waits(now)).toList();
+		return backlogs.values();
 	}
 
 	private static boolean isDue(Delivery delivery) {
@@ -90,36 +111,45 @@ public final class KeyWatch {
 	}
 
 	@GuardedBy("this")
-	private KeyFigures look(List<Backlog> backlogs, List<PartitionView> views, long now) {
+	private KeyFigures look(Collection<Backlog> all, List<PartitionView> views, long now) {
 		Set<TopicPartition> partlyRead = views.stream()
 			.filter((view) -> view.paused() && view.end() > view.next())
 			.map(PartitionView::partition)
 			.collect(Collectors.toSet());
+		Map<LaneKey, Pace> before = this.paces;
 		Map<LaneKey, Pace> nextPaces = new HashMap<>();
-		List<KeyView> listed = new ArrayList<>();
-		for (Backlog backlog : KeyFigures.select(backlogs, (each) -> each.failingFor(now), Backlog::size,
-				(each) -> Instant.ofEpochMilli(each.first.timestamp()))) {
-			Pace pace = backlog.pace(this.paces.get(backlog.id), now);
-			nextPaces.put(backlog.id, pace);
-			Delivery first = backlog.first;
-			OpenRecord open = OpenRecord.of(first, this.time);
-			if (open != null) {
-				listed.add(new KeyView(first.source(), first.range().partition(), open, backlog.firstOffset,
-						backlog.lastOffset, backlog.size(),
-						backlog.records.size() - backlog.originalsUpTo(Long.MAX_VALUE),
-						backlog.stored != null || partlyRead.contains(first.source()), backlog.failingFor(now),
-						Objects.requireNonNullElse(pace.perSecond(), 0.0)));
-			}
+		Function<Backlog, Stream<KeyView>> describe = (backlog) -> {
+			Pace pace = nextPaces.computeIfAbsent(backlog.id, (id) -> backlog.pace(before.get(id), now));
+			return Stream.ofNullable(OpenRecord.of(backlog.first, this.time))
+				.map((first) -> backlog.view(first, pace, partlyRead, now));
+		};
+		List<Backlog> known = all.stream().filter((backlog) -> backlog.waits(now) || backlog.isOld(now)).toList();
+		List<Backlog> backlogs = known.stream().filter((backlog) -> backlog.waits(now)).toList();
+		List<KeyView> listed = KeyFigures
+			.select(backlogs, (each) -> each.failingFor(now), Backlog::size,
+					(each) -> Instant.ofEpochMilli(each.first.timestamp()))
+			.stream()
+			.flatMap(describe)
+			.toList();
+		Map<String, List<KeyView>> answers = new LinkedHashMap<>();
+		for (KeyQuestion question : this.questions) {
+			answers.put(question.text(),
+					known.stream()
+						.filter((backlog) -> backlog.answers(question))
+						.sorted(Comparator.comparing(Backlog::place))
+						.flatMap(describe)
+						.limit(KeyQuestion.MAX_ANSWERED)
+						.toList());
 		}
 		this.paces = nextPaces;
-		List<Backlog> failing = backlogs.stream().filter((backlog) -> backlog.failingFor(now) != null).toList();
+		List<Backlog> failing = backlogs.stream().filter((backlog) -> backlog.hasFailed).toList();
 		return new KeyFigures(failing.size(),
 				failing.stream()
 					.flatMap((backlog) -> Stream.ofNullable(backlog.failingFor(now)))
 					.max(Comparator.naturalOrder())
 					.orElse(Duration.ZERO),
 				failing.stream().mapToLong(Backlog::size).sum(),
-				backlogs.stream().mapToLong(Backlog::size).max().orElse(0), List.copyOf(listed));
+				backlogs.stream().mapToLong(Backlog::size).max().orElse(0), listed, known.size(), answers);
 	}
 
 	/** Each lane has its own order. */
@@ -160,6 +190,9 @@ public final class KeyWatch {
 		private BacklogStrategy.@Nullable Backlog stored;
 
 		private long inLog;
+
+		/** Null until a question needs it. All questions of a queue have one salt. */
+		private @Nullable String saltedId;
 
 		Backlog(LaneKey id, Delivery first) {
 			this.id = id;
@@ -214,7 +247,38 @@ public final class KeyWatch {
 
 		boolean waits(long now) {
 			return this.hasFailed || this.stored != null || this.first.waitsFor() == WaitReason.CALL
-					|| (size() > 1 && now - this.first.admittedNanos() >= MIN_WAIT_NANOS);
+					|| (size() > 1 && isOld(now));
+		}
+
+		boolean isOld(long now) {
+			return now - this.first.admittedNanos() >= MIN_WAIT_NANOS;
+		}
+
+		KeyPlace place() {
+			return (this.firstOffset >= 0) ? new KeyPlace(this.first.source(), this.firstOffset)
+					: new KeyPlace(this.first.range().partition(), this.first.offset());
+		}
+
+		boolean answers(KeyQuestion question) {
+			return switch (question) {
+				case KeyQuestion.FailingAfter after -> this.hasFailed && place().compareTo(after.place()) > 0;
+				case KeyQuestion.At at -> place().equals(at.place());
+				case KeyQuestion.Named named -> named.ids().contains(saltedId(named.salt()));
+			};
+		}
+
+		private String saltedId(String salt) {
+			if (this.saltedId == null) {
+				this.saltedId = KeyQuestion.Named.idOf(salt, DeliveryOrder.digestOfKey(this.id.key()));
+			}
+			return this.saltedId;
+		}
+
+		KeyView view(OpenRecord open, Pace pace, Set<TopicPartition> partlyRead, long now) {
+			return new KeyView(this.first.source(), this.first.range().partition(), open, this.firstOffset,
+					this.lastOffset, size(), this.records.size() - originalsUpTo(Long.MAX_VALUE),
+					this.stored != null || partlyRead.contains(this.first.source()), failingFor(now),
+					Objects.requireNonNullElse(pace.perSecond(), 0.0));
 		}
 
 		Pace pace(@Nullable Pace before, long now) {
@@ -222,7 +286,7 @@ public final class KeyWatch {
 			Double perSecond = (before != null) ? before.perSecond() : null;
 			if (before != null && (before.storedFinished() < 0) == (storedFinished < 0)
 					&& before.storedFinished() <= storedFinished) {
-				if (perSecond != null && now - before.nanos() < RATE_NANOS) {
+				if (now - before.nanos() < ((perSecond != null) ? RATE_NANOS : MIN_INTERVAL_NANOS)) {
 					return before;
 				}
 				long finished = (storedFinished >= 0) ? storedFinished - before.storedFinished()

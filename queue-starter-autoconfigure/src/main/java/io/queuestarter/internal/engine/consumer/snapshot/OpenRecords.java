@@ -2,9 +2,7 @@ package io.queuestarter.internal.engine.consumer.snapshot;
 
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -161,22 +159,6 @@ public final class OpenRecords {
 	/** Lets the copies below an offset skip the delay of their schedule partition. */
 	public void hurryTo(long end) {
 		this.ranges.hurryTo(end);
-	}
-
-	/**
-	 * The failing record of each key that has one here; none in a side partition. Asking
-	 * for a delay is no failure.
-	 */
-	public Collection<Delivery> failingKeys() {
-		Map<List<Object>, Delivery> failing = new LinkedHashMap<>();
-		forEach((delivery) -> {
-			Object key = (delivery.hasFailed() && !delivery.waitedFor(WaitReason.RETRY_AFTER) && !delivery.isEnded()
-					&& delivery.source().equals(partition())) ? delivery.orderKey() : null;
-			if (key != null) {
-				failing.putIfAbsent(List.of(delivery.context().lane(), key), delivery);
-			}
-		});
-		return failing.values();
 	}
 
 	/** The backlogs that have left the window. */

@@ -28,6 +28,7 @@ import io.queuestarter.internal.control.commands.Commands;
 import io.queuestarter.internal.control.jobs.model.JobView;
 import io.queuestarter.internal.engine.consumer.snapshot.BacklogFigures;
 import io.queuestarter.internal.engine.consumer.snapshot.KeyFigures;
+import io.queuestarter.internal.engine.consumer.snapshot.KeyQuestion;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.journal.JournalBlock;
 import io.queuestarter.internal.engine.outage.CircuitState;
@@ -97,7 +98,10 @@ public final class Reporter {
 
 	private final AtomicBoolean isUrgent = new AtomicBoolean();
 
-	private final WantedTenants wantedTenants = new WantedTenants();
+	private final Questions wantedTenants = new Questions(20, 100, (status) -> status.tenants().wanted());
+
+	/** Few, because each answer may have a page of keys with their messages. */
+	private final Questions wantedKeys = new Questions(8, 8, (status) -> status.keys().wanted());
 
 	/** Volatile; whether the latest status has left out tenants. */
 	private volatile boolean hasUnlistedTenants;
@@ -198,13 +202,18 @@ public final class Reporter {
 		this.wantedTenants.add(tenantId, this.queue.time().nanoTime());
 	}
 
+	/** Asks all instances to answer a question in their next reports. */
+	public void want(KeyQuestion question) {
+		this.wantedKeys.add(question.text(), this.queue.time().nanoTime());
+	}
+
 	/**
 	 * Whether the next status depends on those of the other instances: they share a rate
-	 * limit or tenants, or may want a tenant that this instance does not list.
+	 * limit or tenants, or may want a tenant or key that this instance does not list.
 	 */
 	boolean needsOtherStatuses() {
 		return this.hasUnlistedTenants || this.queue.lanes().rates().isDivided()
-				|| this.queue.lanes().tenantRates().isDivided();
+				|| this.queue.lanes().tenantRates().isDivided() || this.queue.figures().keys().known() > 0;
 	}
 
 	/** Makes the next report due at once. */
@@ -323,15 +332,21 @@ public final class Reporter {
 	 */
 	private Status status(boolean staysHere) {
 		Queue own = this.queue;
-		KeyFigures keys = own.figures().keys();
+		List<Report> others = this.receivedReports.reports();
+		List<String> keyQuestions = this.wantedKeys.own(own.time().nanoTime());
+		KeyFigures keys = own.figures()
+			.keys(this.wantedKeys.ofGroup(keyQuestions, others)
+				.stream()
+				.flatMap((text) -> Stream.ofNullable(KeyQuestion.parse(text, Keys.saltOf(own))))
+				.toList());
 		ReportedMessages messages = new ReportedMessages(own, staysHere, this.instance.messagePolicy().get());
 		keys.listed().forEach((key) -> messages.add(key.partition(), key.first()));
 		PartitionStatuses partitions = new PartitionStatuses(own, messages);
 		List<PartitionView> views = own.partitions();
 		List<PartitionStatus> described = partitions.describe(views);
 		List<String> wanted = this.wantedTenants.own(own.time().nanoTime());
-		Tenants tenants = TenantStatuses.of(own, messages, wanted,
-				WantedTenants.ofGroup(wanted, this.receivedReports.reports()));
+		Tenants tenants = TenantStatuses.of(own, messages, wanted, this.wantedTenants.ofGroup(wanted, others));
+		keys.answers().values().forEach((answer) -> answer.forEach(messages::addWanted));
 		this.hasUnlistedTenants = tenants.unlisted() > 0;
 		return new Status(this.instance.name(), own.state(), load(views), own.figures().limitReason(),
 				partitions.waiting(), this.instance.doctor().findings(own), errors(),
@@ -344,7 +359,7 @@ public final class Reporter {
 					.toList(),
 				followed(), this.rates, this.tenantLoans, tenantDelays(), this.instance.deadLetters().depth(own),
 				this.instance.deadLetters().age(), tenants, this.outcomes.recent(), true, StuckCalls.of(own),
-				this.instance.application(), Keys.of(keys), messages.byPosition());
+				this.instance.application(), Keys.of(keys, keyQuestions), messages.byPosition());
 	}
 
 	/** The counts come last, so that they are final if a result says "done". */

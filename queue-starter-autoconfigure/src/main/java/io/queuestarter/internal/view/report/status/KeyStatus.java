@@ -3,9 +3,11 @@ package io.queuestarter.internal.view.report.status;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Objects;
 
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.engine.consumer.snapshot.KeyPlace;
 import io.queuestarter.internal.engine.consumer.snapshot.KeyView;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 
@@ -52,6 +54,12 @@ public record KeyStatus(String source, String partition, RecordDetail first, Ins
 	 */
 	public @Nullable String sourcePosition() {
 		return (this.firstOffset >= 0) ? this.source + "@" + this.firstOffset : null;
+	}
+
+	/** Its place in the order of all keys. */
+	public KeyPlace place() {
+		return Objects.requireNonNullElse(KeyPlace.parse(Objects.requireNonNullElse(sourcePosition(), position())),
+				KeyPlace.START);
 	}
 
 	/** The position of the first record, such as {@code entries-1@15}. */

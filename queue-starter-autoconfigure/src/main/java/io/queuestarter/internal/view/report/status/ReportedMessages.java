@@ -6,6 +6,7 @@ import java.util.Map;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.engine.consumer.snapshot.KeyView;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
 import io.queuestarter.internal.engine.delivery.ErrorMessage;
 import io.queuestarter.internal.engine.queue.Queue;
@@ -48,6 +49,17 @@ public final class ReportedMessages {
 		ErrorMessage message = record.message();
 		if (message != null && this.byPosition.size() < MAX_MESSAGES) {
 			put(partition + "@" + record.offset(), record.lane(), message);
+		}
+	}
+
+	/**
+	 * Adds the message of a key that an operator looks for. Call it after the other
+	 * records were added, which would otherwise have less room.
+	 */
+	public void addWanted(KeyView key) {
+		ErrorMessage message = key.first().message();
+		if (message != null) {
+			put(key.partition() + "@" + key.first().offset(), key.first().lane(), message);
 		}
 	}
 

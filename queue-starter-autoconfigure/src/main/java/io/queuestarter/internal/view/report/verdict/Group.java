@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.view.report.status.KeyStatus;
+import io.queuestarter.internal.view.report.status.Keys;
 import io.queuestarter.internal.view.report.status.PartitionStatus;
 import io.queuestarter.internal.view.report.status.Report;
 
@@ -67,9 +69,14 @@ public record Group(List<Report> reports, @Nullable String problem) {
 	 * owner.
 	 */
 	public List<OwnedKey> keys() {
+		return keys(Keys::listed);
+	}
+
+	/** The same for other keys of their reports, such as the answers to a question. */
+	public List<OwnedKey> keys(Function<Keys, List<KeyStatus>> which) {
 		Map<String, Owned> owners = partitions();
 		return fresh().stream()
-			.flatMap((report) -> report.status().keys().listed().stream().map((key) -> new OwnedKey(key, report)))
+			.flatMap((report) -> which.apply(report.status().keys()).stream().map((key) -> new OwnedKey(key, report)))
 			.filter((key) -> {
 				Owned owner = owners.get(key.status().source());
 				return owner == null || owner.report().run().equals(key.report().run());

@@ -105,7 +105,8 @@ class ReportTextTests {
 				new Keys(1, 30, List.of(new KeyStatus("a.b-0", "a.b-0",
 						new RecordDetail(7, "", "PT1S", "WAITING", null, 3, "a.F", null, List.of(), null, null, false,
 								false),
-						Instant.EPOCH, 7, 44, 30, 1, true, Duration.ofSeconds(85), 0.5))),
+						Instant.EPOCH, 7, 44, 30, 1, true, Duration.ofSeconds(85), 0.5)), 0, List.of(text),
+						Map.of(text, List.of())),
 				Map.of("a.b-0@7", new ErrorMessage("a = b", true, true)));
 	}
 

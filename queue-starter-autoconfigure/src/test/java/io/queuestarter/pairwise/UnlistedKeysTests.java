@@ -1,0 +1,195 @@
+package io.queuestarter.pairwise;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import io.queuestarter.internal.actuate.answer.CommandResult;
+import io.queuestarter.internal.actuate.answer.KeyList;
+import io.queuestarter.internal.actuate.answer.KeyList.KeyAction;
+import io.queuestarter.internal.actuate.answer.KeyList.KeyDetail;
+import io.queuestarter.internal.actuate.answer.KeyPlan;
+import io.queuestarter.internal.actuate.content.TypedKey;
+import io.queuestarter.internal.control.browse.search.ContentReader;
+import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.engine.consumer.snapshot.KeyPlace;
+import io.queuestarter.internal.engine.consumer.snapshot.KeyQuestion;
+import io.queuestarter.internal.view.report.status.Keys;
+import io.queuestarter.internal.view.report.status.MessagePolicy;
+import io.queuestarter.internal.view.report.status.Report;
+import io.queuestarter.internal.view.report.status.Status;
+import io.queuestarter.internal.view.report.transport.ReportText;
+import io.queuestarter.internal.view.report.verdict.Group;
+import io.queuestarter.testkit.Fuzz;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+/** An operator finds and ends keys that no report lists by itself. */
+@Tag("simulation")
+@ExtendWith(Quiet.class)
+class UnlistedKeysTests {
+
+	private static final int KEYS = 90;
+
+	private World world;
+
+	private KeyRequests requests;
+
+	private List<Trip> failing;
+
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void pagesHaveEachFailingKeyOnceAndAreAtHandOnEveryInstance(boolean isDeferred) {
+		start(isDeferred);
+		List<KeyDetail> seen = new ArrayList<>();
+
+		for (String after = "start"; after != null;) {
+			KeyQuestion question = new KeyQuestion.FailingAfter(KeyPlace.parse(after));
+			KeyList page = this.requests.ask(this.world.instances.getFirst(), question);
+			for (Instance instance : this.world.instances) {
+				this.world.run(1_000);
+				long before = this.world.millis();
+				assertThat(this.requests.ask(instance, question).keys()).extracting(KeyDetail::target)
+					.isEqualTo(page.keys().stream().map(KeyDetail::target).toList());
+				assertThat(this.world.millis() - before).isLessThan(200);
+			}
+			assertThat(page.complete()).isTrue();
+			assertThat(page.keys()).hasSize(Math.min(20, KEYS - seen.size()));
+			seen.addAll(page.keys());
+			after = page.next();
+		}
+
+		assertThat(seen).extracting(KeyDetail::key)
+			.containsExactlyElementsOf(this.failing.stream()
+				.limit(KEYS)
+				.sorted(Comparator.comparingInt((trip) -> trip.partition))
+				.map((trip) -> trip.key)
+				.toList());
+		assertThat(seen).allMatch((key) -> key.records() == 3 && key.first().error() != null);
+		assertThat(seen).extracting(KeyDetail::message).containsOnly("Poison");
+	}
+
+	@Test
+	void keyIsFoundByNameInEachPartitionAndReportsDoNotHaveIt() {
+		start(false);
+		this.world.operator.pause("");
+		this.world.send(1, (trip, number) -> {
+			trip.key = "closed-88";
+			trip.partition = 1;
+		});
+		this.world.run(2_000);
+
+		for (Instance instance : this.world.instances) {
+			assertThat(named(instance, "closed-88").keys()).extracting(KeyDetail::partition, KeyDetail::records)
+				.containsExactly(tuple("trips-0", 3L), tuple("trips-1", 1L));
+			assertThat(named(instance, "closed-8x")).matches((list) -> list.keys().isEmpty() && list.complete());
+		}
+		assertThat(this.world.kafka.records(World.REPORTS))
+			.noneMatch((report) -> new String(report.value(), StandardCharsets.UTF_8).contains("closed-"));
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void actionOnAnUnlistedKeyHasTheOwnersCount(boolean isFirstRecordDeleted) {
+		start(false);
+		List<Trip> account = this.failing.stream().filter((trip) -> trip.key.equals("closed-88")).toList();
+		Instance other = this.world.instances.stream()
+			.filter((instance) -> instance.queue.recordsOf(account.getFirst().source()) == null)
+			.findAny()
+			.orElseThrow();
+		this.world.operator.command(Command.Action.SKIP, account.get(1));
+		account.forEach((trip) -> trip.command = Command.Action.DEAD_LETTER);
+		this.world.kafka.records(World.TOPIC)
+			.stream()
+			.filter((record) -> isFirstRecordDeleted && record.partition() == 0 && record.offset() == 44)
+			.forEach(this.world.kafka.removed::add);
+		this.world.run(3_000);
+		assertThat(this.requests.list(other).keys()).extracting(KeyDetail::target).doesNotContain("trips-0@44");
+
+		KeyPlan plan = this.requests.plan(other, "dead-letter-key", "trips-0@44").plan();
+		CommandResult result = this.requests.execute(other, "dead-letter-key", plan);
+
+		assertThat(plan).extracting(KeyPlan::key, KeyPlan::records).containsExactly("closed-88", 2L);
+		assertThat(result.ended()).isEqualTo(2);
+		assertThat(this.failing.stream().filter((trip) -> trip.letter != null)).containsExactly(account.getFirst(),
+				account.getLast());
+	}
+
+	@Test
+	void ownerOfTheLatestReleaseLeavesAnswersIncompleteAndCountsUnknown() {
+		start(false);
+		Instance asked = this.world.instances.getFirst();
+		Instance owner = this.world.instances.getLast();
+		String target = this.requests.list(asked)
+			.keys()
+			.stream()
+			.filter((key) -> owner.queue.recordsOf(Command.partitionOf(key.partition())) != null)
+			.findAny()
+			.orElseThrow()
+			.target();
+		this.requests.execute(asked, "skip-key", this.requests.plan(asked, "skip-key", target).plan());
+		List<Report> reports = asked.reports.of(asked.queue).reports();
+		String released = new String(ReportText.write(reports.getLast().status()), StandardCharsets.UTF_8)
+			.replaceAll("(?m)^(commands\\.actions|keys\\.(known|wanted|answers)).*", "");
+		Group group = new Group(List.of(reports.getFirst(), new Report("released", Duration.ZERO,
+				ReportText.read(released.getBytes(StandardCharsets.UTF_8), Status.class))), null);
+
+		KeyList page = KeyList.answering(new KeyQuestion.FailingAfter(KeyPlace.START),
+				KeyRequests.contents(asked, group, true));
+
+		assertThat(page.complete()).isFalse();
+		assertThat(page.actions()).extracting(KeyAction::done, KeyAction::ended).containsExactly(tuple(true, null));
+	}
+
+	@Test
+	void questionsSurviveTheirTextAndDamagedOnesAreIgnored() {
+		Fuzz.check("questions about keys", (fuzz) -> {
+			KeyPlace place = new KeyPlace("a-1.b", 2, 3);
+			for (KeyQuestion question : List.of(new KeyQuestion.FailingAfter(KeyPlace.START), new KeyQuestion.At(place),
+					KeyQuestion.Named.of("salt", Stream.of(fuzz.text().getBytes(StandardCharsets.UTF_8), null)))) {
+				assertThat(KeyQuestion.parse(question.text(), "salt")).isEqualTo(question);
+				KeyQuestion damaged = KeyQuestion.parse(fuzz.damage(question.text()), "salt");
+				if (damaged != null) {
+					assertThat(KeyQuestion.parse(damaged.text(), "salt")).isEqualTo(damaged);
+				}
+			}
+		});
+	}
+
+	private KeyList named(Instance instance, String name) {
+		return this.requests.ask(instance, KeyQuestion.Named.of(Keys.saltOf(instance.queue),
+				new TypedKey(instance.queue, new ContentReader(instance.queue), name).candidates()));
+	}
+
+	private void start(boolean isDeferred) {
+		this.world = new Setup().with("ordering", "key").with("retry.max-attempts", 1_000).withReports().on(2, 2).start();
+		this.world.isWatched = false;
+		this.world.defersEarly = isDeferred;
+		this.requests = new KeyRequests(this.world);
+		this.world.run(5_000);
+		this.world.instances.forEach((instance) -> instance.reports.setMessagePolicy(new MessagePolicy(true, List.of())));
+		this.failing = new ArrayList<>();
+		for (int step = 0; step < 3 * KEYS; step++) {
+			int key = step % KEYS;
+			this.failing.addAll(this.world.send(1, (trip, number) -> {
+				trip.partition = key % 2;
+				trip.key = "closed-" + key;
+				trip.isPoison = true;
+			}));
+		}
+		// Successes keep the failures from being taken for an outage.
+		this.world.send(200, (trip, number) -> trip.key = "open-" + number);
+		this.world.run(30_000);
+	}
+
+}
