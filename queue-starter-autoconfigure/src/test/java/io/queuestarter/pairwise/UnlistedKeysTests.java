@@ -18,6 +18,9 @@ import io.queuestarter.internal.actuate.answer.KeyList;
 import io.queuestarter.internal.actuate.answer.KeyList.KeyAction;
 import io.queuestarter.internal.actuate.answer.KeyList.KeyDetail;
 import io.queuestarter.internal.actuate.answer.KeyPlan;
+import io.queuestarter.internal.actuate.command.GroupCommands;
+import io.queuestarter.internal.actuate.command.QueueAudit;
+import io.queuestarter.internal.actuate.command.QueueCommands;
 import io.queuestarter.internal.actuate.content.TypedKey;
 import io.queuestarter.internal.control.browse.search.ContentReader;
 import io.queuestarter.internal.control.commands.Command;
@@ -103,10 +106,7 @@ class UnlistedKeysTests {
 	void actionOnAnUnlistedKeyHasTheOwnersCount(boolean isFirstRecordDeleted) {
 		start(false);
 		List<Trip> account = this.failing.stream().filter((trip) -> trip.key.equals("closed-88")).toList();
-		Instance other = this.world.instances.stream()
-			.filter((instance) -> instance.queue.recordsOf(account.getFirst().source()) == null)
-			.findAny()
-			.orElseThrow();
+		Instance other = otherThanOwnerOf(account.getFirst());
 		this.world.operator.command(Command.Action.SKIP, account.get(1));
 		account.forEach((trip) -> trip.command = Command.Action.DEAD_LETTER);
 		this.world.kafka.records(World.TOPIC)
@@ -123,6 +123,28 @@ class UnlistedKeysTests {
 		assertThat(result.ended()).isEqualTo(2);
 		assertThat(this.failing.stream().filter((trip) -> trip.letter != null)).containsExactly(account.getFirst(),
 				account.getLast());
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "retry", "dead-letter", "skip" })
+	void firstRecordOfAnUnlistedKeyTakesACommandOnAnyInstance(String action) {
+		start(true);
+		Trip first = this.failing.get(88);
+		first.command = Command.Action.DEAD_LETTER;
+		Instance other = otherThanOwnerOf(first);
+		QueueCommands commands = new QueueCommands(new QueueAudit((event) -> {
+		}), new GroupCommands(other.reports));
+		String target = named(other, first.key).keys().getFirst().target();
+
+		CommandResult result = this.world.operator.request(other,
+				() -> commands.execute(other.queue, action, new QueueCommands.Request(target, null, "INC-7", "ann"))
+					.getBody());
+		this.world.run(4_000);
+
+		assertThat(result.carriedOut()).isTrue();
+		assertThat(first.letter != null).isEqualTo(action.equals("dead-letter"));
+		assertThat(named(other, first.key).keys()).extracting(KeyDetail::target)
+			.containsExactly(action.equals("retry") ? "trips-0@44" : "trips-0@89");
 	}
 
 	@Test
@@ -164,6 +186,13 @@ class UnlistedKeysTests {
 				}
 			}
 		});
+	}
+
+	private Instance otherThanOwnerOf(Trip trip) {
+		return this.world.instances.stream()
+			.filter((instance) -> instance.queue.recordsOf(trip.source()) == null)
+			.findAny()
+			.orElseThrow();
 	}
 
 	private KeyList named(Instance instance, String name) {
