@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -118,36 +119,29 @@ public final class DeadLetterJobs implements SmartLifecycle {
 
 	/**
 	 * Starts a job in the background. First asks the broker whether another instance runs
-	 * a job for the same consumer group, which can take seconds.
+	 * a job for the same consumer group, which can take seconds. If this method throws,
+	 * there is no job.
 	 * @throws JobRunningException if another job is running
 	 */
 	public JobView start(Queue queue, JobRequest request) {
-		Job job;
-		synchronized (this) {
-			activeJobs(queue.id()).findFirst().ifPresent((other) -> {
-				throw new JobRunningException(other.id(), this.instance, null);
-			});
-			if (!this.running) {
-				throw new JobFailedException("The application is shutting down", null);
-			}
-			job = new Job(newId(), queue.id(), this.instance, request, this.totals, this.time);
-			this.jobs.put(job.id(), job);
+		requireFree(queue);
+		JobLock.Owner owner = JobLock.owner(queue.cluster().groups(), Resolved.group(queue.group()), null);
+		if (owner != null) {
+			throw new JobRunningException(owner.job(), owner.instance(), owner.host());
 		}
-		try {
-			JobLock.Owner owner = JobLock.owner(queue.cluster().groups(), Resolved.group(queue.group()), null);
-			if (owner != null) {
-				throw new JobRunningException(owner.job(), owner.instance(), owner.host());
-			}
-			refuseUnreadable(queue);
-			begin(job, queue);
-		}
-		catch (RuntimeException ex) {
-			synchronized (this) {
-				this.jobs.remove(job.id());
-			}
-			throw ex;
-		}
+		refuseUnreadable(queue);
+		Job job = new Job(newId(), queue.id(), this.instance, request, this.totals, this.time);
+		begin(job, queue);
 		return job.view();
+	}
+
+	private synchronized void requireFree(Queue queue) {
+		activeJobs(queue.id()).findFirst().ifPresent((other) -> {
+			throw new JobRunningException(other.id(), this.instance, null);
+		});
+		if (!this.running) {
+			throw new JobFailedException("The application is shutting down", null);
+		}
 	}
 
 	/** Throws if the commits that say which dead letters are resolved cannot be read. */
@@ -158,19 +152,29 @@ public final class DeadLetterJobs implements SmartLifecycle {
 				cluster.groups().commits(Resolved.group(queue.group())));
 	}
 
+	/**
+	 * A job is listed only when nothing can refuse it any more, because its report would
+	 * outlive a refusal.
+	 */
 	private void begin(Job job, Queue queue) {
-		notifyListeners((listener) -> listener.started(job.view(), job.request()));
 		JobRun run = new JobRun(job, queue, this.clients, this.instance, this.rules, this.mergeResults);
+		CompletableFuture<Job> announced = new CompletableFuture<>();
 		Thread thread = queue.cluster().threads().create("queue-job-" + job.id(), () -> {
+			announced.join();
 			run.run();
 			ended(job);
 		});
 		synchronized (this) {
-			if (!this.running) {
-				throw new JobFailedException("The application is shutting down", null);
-			}
-			this.threads.put(job.id(), thread);
+			requireFree(queue);
 			thread.start();
+			this.jobs.put(job.id(), job);
+			this.threads.put(job.id(), thread);
+		}
+		try {
+			notifyListeners((listener) -> listener.started(job.view(), job.request()));
+		}
+		finally {
+			announced.complete(job);
 		}
 	}
 
