@@ -1124,7 +1124,7 @@ components:
       description: Snapshot of a job
       x-java: JobView
       type: object
-      required: [id, queue, action, status, by, reason, filter, target, edited, rate, max, instance, created, started, ended, snapshotEnd, position, toScan, scanned, moved, notDeleted, failedAgain, skipped, skippedLetters, failed, inFlight, ratePerSecond, eta, waitsFor, lastError]
+      required: [id, queue, action, status, by, reason, filter, target, edited, rate, max, instance, created, started, ended, snapshotEnd, position, toScan, scanned, planned, finished, moved, notDeleted, failedAgain, skipped, skippedLetters, failed, inFlight, ratePerSecond, eta, waitsFor, lastError]
       properties:
         id: { type: string, x-right: read }
         queue: { type: string, x-right: read, description: Id of the queue }
@@ -1145,6 +1145,8 @@ components:
         position: { type: object, additionalProperties: { type: integer, format: int64 }, x-right: read, description: Current offsets by partition }
         toScan: { type: integer, format: int64, x-right: read, description: Number of offsets to read in total }
         scanned: { type: integer, format: int64, x-right: read, description: "Number of dead letters read, including resolved ones" }
+        planned: { type: [integer, 'null'], format: int64, x-right: read, description: "Number of dead letters to move, or null until they are counted" }
+        finished: { type: [integer, 'null'], format: int64, x-right: read, description: "How many of `planned` the job is through with, also without success; null for a job of an earlier version" }
         moved: { type: integer, format: int64, x-right: read, description: "Number of dead letters processed, written to a topic or purged" }
         notDeleted: { type: integer, format: int64, x-right: read, description: "How many letters a purge of all only marks as resolved, because letters of other queues come before them" }
         failedAgain: { type: integer, format: int64, x-right: read, description: "How many of `moved` failed again and were dead-lettered anew" }
@@ -1153,7 +1155,7 @@ components:
         failed: { type: integer, format: int64, x-right: read, description: "Number of dead letters that could not be moved; they stay" }
         inFlight: { type: integer, x-right: read, description: Number of dead letters in flight }
         ratePerSecond: { type: number, x-right: read, description: Average number moved per second }
-        eta: { type: [string, 'null'], format: duration, x-right: read, description: "Estimated remaining time, or null if unknown" }
+        eta: { type: [string, 'null'], format: duration, x-right: read, description: "Estimated time for the rest of `planned`, or null if unknown" }
         waitsFor: { type: [string, 'null'], x-right: read, description: "What currently blocks the job, or null" }
         lastError: { type: [string, 'null'], x-right: read, description: "The last error, or null" }
     SkippedLetter:
@@ -1283,7 +1285,7 @@ components:
       description: What can happen to a record
       x-java: RecordEvent.Kind
       type: string
-      examples: [LATE, MAY_HAVE_RUN, ATTEMPTED, BATCH_FAILED, PARTLY_COMMITTED, DEAD_LETTERED, MERGE_BEGUN, MERGED, REPLAYED, PURGED, OTHER_LANE, FILTERED, TOO_OLD, RECOVERED, SKIPPED, SUPERSEDED, DUPLICATE, UNACKNOWLEDGED, ACKNOWLEDGED, PROCESSED, UNKNOWN]
+      examples: [LATE, MAY_HAVE_RUN, ATTEMPTED, BATCH_FAILED, PARTLY_COMMITTED, DEAD_LETTERED, MERGE_RESERVED, MERGE_BEGUN, MERGE_WITHDRAWN, MERGED, REPLAYED, PURGED, OTHER_LANE, FILTERED, TOO_OLD, RECOVERED, SKIPPED, SUPERSEDED, DUPLICATE, UNACKNOWLEDGED, ACKNOWLEDGED, PROCESSED, UNKNOWN]
     JobAction:
       description: What a job does with dead letters
       x-java: JobAction

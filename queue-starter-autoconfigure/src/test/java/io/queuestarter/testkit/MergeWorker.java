@@ -16,12 +16,15 @@ import org.springframework.context.annotation.Configuration;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.control.browse.DeadLetterBrowser;
 import io.queuestarter.internal.control.browse.search.LetterFilters;
 import io.queuestarter.internal.control.jobs.DeadLetterJobs;
 import io.queuestarter.internal.control.jobs.JobRunningException;
 import io.queuestarter.internal.control.jobs.model.JobAction;
 import io.queuestarter.internal.control.jobs.model.JobRequest;
 import io.queuestarter.internal.control.jobs.model.JobTarget;
+import io.queuestarter.internal.view.report.Reports;
+import io.queuestarter.internal.view.search.JournalMergeResults;
 
 /**
  * An application that merges all dead letters of its queue, 500 a second, notes in a
@@ -47,6 +50,9 @@ public class MergeWorker {
 	private static ConfigurableApplicationContext merge(String[] args) {
 		ConfigurableApplicationContext context = SpringApplication.run(MergeWorker.class, args);
 		DeadLetterJobs jobs = context.getBean(DeadLetterJobs.class);
+		// As the endpoint does, through which operators start jobs.
+		jobs.setMergeResults(
+				new JournalMergeResults(context.getBean(Reports.class), context.getBean(DeadLetterBrowser.class)));
 		JobRequest request = new JobRequest(JobAction.MERGE, LetterFilters.parse(Map.of("exception", WANTED)),
 				JobTarget.HANDLER, RATE, Long.MAX_VALUE, null, null, "test", "to be killed");
 		// The broker may not have missed the process yet that was killed.

@@ -71,6 +71,9 @@ public final class DeadLetterActions {
 	 */
 	private static final String UNDECODED = "undecoded";
 
+	/** The parameter in a plan id with the number of letters to move. */
+	private static final String TO_MOVE = "toMove";
+
 	/**
 	 * Parameters that do not change which letters a job takes. The request that executes
 	 * a plan may therefore set them.
@@ -160,6 +163,7 @@ public final class DeadLetterActions {
 					"Try again if it needs a schema registry, or leave these letters out with a filter such as 'exception' or 'from'.");
 		}
 		Map<String, String> parameters = new HashMap<>(given);
+		parameters.put(TO_MOVE, Long.toString(plan.toMove()));
 		if (!undecoded.isEmpty()) {
 			parameters.put(UNDECODED, String.join(",", undecoded));
 		}
@@ -312,8 +316,11 @@ public final class DeadLetterActions {
 				planned.put(name, value);
 			}
 		}
-		JobRequest request = request(queue, action, new ActionParameters(planned), user)
-			.until(new PlanEnds(plan.ends().offsets(), plan.ends().topics(), plan.expires().minus(PlanId.VALIDITY)))
+		ActionParameters ofPlan = new ActionParameters(planned);
+		Long toMove = planned.containsKey(TO_MOVE) ? Long.valueOf(ofPlan.number(TO_MOVE, 0, 0, Long.MAX_VALUE)) : null;
+		JobRequest request = request(queue, action, ofPlan, user)
+			.until(new PlanEnds(plan.ends().offsets(), plan.ends().topics(), plan.expires().minus(PlanId.VALIDITY),
+					toMove))
 			.by(nameOf(user), parameters.reason());
 		request.filter()
 			.content()

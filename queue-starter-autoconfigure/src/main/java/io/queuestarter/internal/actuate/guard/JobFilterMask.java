@@ -57,6 +57,10 @@ public record JobFilterMask(Supplier<Queues> queues,
 	}
 
 	private static @Nullable String masked(ContentView contents, String condition, String text) {
+		// The report of another instance has nothing left to mask.
+		if (text.equals(JobView.HIDDEN)) {
+			return text;
+		}
 		if (!condition.equals("header")) {
 			return contents.masked(condition.equals("key") ? "key" : "payload", text);
 		}

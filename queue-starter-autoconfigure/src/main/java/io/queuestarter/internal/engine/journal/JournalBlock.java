@@ -35,6 +35,9 @@ public final class JournalBlock {
 	/** Volatile; set before the block is read. */
 	private volatile boolean isClosed;
 
+	/** Volatile; set once. */
+	private volatile boolean isStored;
+
 	JournalBlock(Key key, long number) {
 		this.number = number;
 		this.key = key;
@@ -62,6 +65,16 @@ public final class JournalBlock {
 
 	void close() {
 		this.isClosed = true;
+	}
+
+	/** Notes that the broker has acknowledged a page with this block. */
+	public void markStored() {
+		this.isStored = true;
+	}
+
+	/** Whether its events survive a crash; only known for reservations of a merge. */
+	public boolean isStored() {
+		return this.isStored;
 	}
 
 	public Key key() {

@@ -55,8 +55,20 @@ public record RecordEvent(Kind kind, @Nullable Instant at, @Nullable String by, 
 		/** The broker acknowledged its dead letter. */
 		DEAD_LETTERED,
 
+		/**
+		 * Its dead letter is among the next of a merge or replay. That counts as
+		 * {@link #MERGE_BEGUN} if the job's instance dies.
+		 */
+		MERGE_RESERVED,
+
 		/** A merge or replay was about to pass its dead letter on. */
 		MERGE_BEGUN,
+
+		/**
+		 * A merge or replay has reserved or begun its dead letter, but the letter has
+		 * reached neither handler nor target.
+		 */
+		MERGE_WITHDRAWN,
 
 		/** A job passed its dead letter to the handler or to a topic. */
 		MERGED,

@@ -80,11 +80,15 @@ public final class RecordJournal {
 		add(delivery, RecordEvent.Kind.SKIPPED, null, action);
 	}
 
-	/** Notes what a job has done with the dead letter of a record. */
-	public void addJobEvent(ConsumerRecord<?, ?> letter, RecordEvent.Kind kind, OperatorAction action) {
+	/**
+	 * Notes what a job has done with the dead letter of a record.
+	 * @return the block with the event, or {@code null} if the event is lost
+	 */
+	public @Nullable JournalBlock addJobEvent(ConsumerRecord<?, ?> letter, RecordEvent.Kind kind,
+			OperatorAction action) {
 		Origin origin = Origin.ofCopy(letter);
-		add(new JournalBlock.Key(origin.topicPartition(), origin.topicId(), startOf(origin.offset()), 0, "", kind, null,
-				action, true), origin.offset(), origin.timestamp());
+		return add(new JournalBlock.Key(origin.topicPartition(), origin.topicId(), startOf(origin.offset()), 0, "",
+				kind, null, action, true), origin.offset(), origin.timestamp());
 	}
 
 	private void add(Delivery delivery, RecordEvent.Kind kind, @Nullable String cause,
@@ -102,13 +106,17 @@ public final class RecordJournal {
 		return offset - offset % JournalBlock.OFFSETS;
 	}
 
-	private void add(JournalBlock.Key key, long offset, long timestamp) {
+	private @Nullable JournalBlock add(JournalBlock.Key key, long offset, long timestamp) {
 		JournalBlock block = this.blocks.get(key);
 		// Repeats if take() has closed the block meanwhile.
-		while ((block == null || !block.add(offset, timestamp)) && this.blocks.size() < MAX_BLOCKS) {
+		while (block == null || !block.add(offset, timestamp)) {
+			if (this.blocks.size() >= MAX_BLOCKS) {
+				return null;
+			}
 			block = this.blocks.computeIfAbsent(key,
 					(absent) -> new JournalBlock(absent, this.created.incrementAndGet()));
 		}
+		return block;
 	}
 
 	/**

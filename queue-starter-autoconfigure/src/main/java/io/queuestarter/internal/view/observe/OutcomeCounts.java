@@ -81,8 +81,8 @@ public record OutcomeCounts(double processed, Map<String, Double> deadLettered, 
 			case TOO_OLD -> passed(TOO_OLD, count);
 			case DUPLICATE -> passed("duplicates, according to the inbox", count);
 			case SKIPPED -> passed("skipped by an operator", count);
-			case LATE, MAY_HAVE_RUN, ATTEMPTED, BATCH_FAILED, PARTLY_COMMITTED, ACKNOWLEDGED, MERGE_BEGUN, MERGED,
-					REPLAYED, PURGED, SUPERSEDED, UNKNOWN ->
+			case LATE, MAY_HAVE_RUN, ATTEMPTED, BATCH_FAILED, PARTLY_COMMITTED, ACKNOWLEDGED, MERGE_RESERVED,
+					MERGE_BEGUN, MERGE_WITHDRAWN, MERGED, REPLAYED, PURGED, SUPERSEDED, UNKNOWN ->
 				NONE;
 		};
 	}

@@ -2,6 +2,7 @@ package io.queuestarter.internal.view.search;
 
 import java.util.Collection;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 
@@ -32,6 +33,15 @@ public record JournalMergeResults(Reports reports, DeadLetterBrowser browser) im
 	public static boolean areKnown(Queue queue, JobTarget target, Reports reports) {
 		return target.kind() == JobTarget.Kind.HANDLER
 				&& (!queue.settings().properties().isOrdered() || reports.of(queue).problem() == null);
+	}
+
+	@Override
+	public boolean storeJournal(Queue queue) {
+		boolean hasTopic = this.reports.journal(queue, List.of()).hasTopic();
+		if (hasTopic) {
+			this.reports.reportNow(queue);
+		}
+		return hasTopic;
 	}
 
 	@Override

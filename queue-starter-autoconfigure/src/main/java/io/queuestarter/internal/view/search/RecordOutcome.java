@@ -49,6 +49,14 @@ public record RecordOutcome(Kind kind, String text, List<RecordEvent> events, bo
 	private static final Set<RecordEvent.Kind> ATTEMPTS = Set.of(RecordEvent.Kind.ATTEMPTED, RecordEvent.Kind.LATE,
 			RecordEvent.Kind.BATCH_FAILED, RecordEvent.Kind.DEAD_LETTERED);
 
+	/** Events that only decide how others are read. */
+	private static final Set<RecordEvent.Kind> NOT_SHOWN = Set.of(RecordEvent.Kind.ATTEMPTED,
+			RecordEvent.Kind.MERGE_RESERVED, RecordEvent.Kind.MERGE_WITHDRAWN);
+
+	/** Events that say how a begun merge has ended for the record. */
+	private static final Set<RecordEvent.Kind> MERGE_RESULTS = Set.of(RecordEvent.Kind.MERGED,
+			RecordEvent.Kind.REPLAYED, RecordEvent.Kind.MERGE_WITHDRAWN);
+
 	/**
 	 * Judges a settled record. Unless it has succeeded, it "may have run" if an event
 	 * shows a possible effect, if events may be missing, or if no event decides the
@@ -81,7 +89,7 @@ public record RecordOutcome(Kind kind, String text, List<RecordEvent> events, bo
 	 */
 	private static List<RecordEvent> shown(Set<RecordEvent> found) {
 		return found.stream()
-			.filter((event) -> event.kind() != RecordEvent.Kind.ATTEMPTED)
+			.filter((event) -> !NOT_SHOWN.contains(event.kind()))
 			.filter((event) -> event.kind() != RecordEvent.Kind.MERGE_BEGUN || !hasResult(event, found))
 			.map((event) -> (event.kind() != RecordEvent.Kind.ACKNOWLEDGED) ? event
 					: new RecordEvent(RecordEvent.Kind.PROCESSED, null, null, null, null, null))
@@ -96,7 +104,7 @@ public record RecordOutcome(Kind kind, String text, List<RecordEvent> events, bo
 	private static boolean hasResult(RecordEvent begun, Set<RecordEvent> found) {
 		return found.stream()
 			.filter((event) -> Objects.equals(event.job(), begun.job()))
-			.anyMatch((event) -> event.kind() == RecordEvent.Kind.MERGED || event.kind() == RecordEvent.Kind.REPLAYED);
+			.anyMatch((event) -> MERGE_RESULTS.contains(event.kind()));
 	}
 
 	private static String warnings(Kind kind, List<RecordEvent> events, @Nullable String problem) {

@@ -1,13 +1,10 @@
 package io.queuestarter.internal.view.search;
 
 import java.time.Duration;
-import java.time.Instant;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -80,34 +77,43 @@ public record RecordOutcomes(Reports reports, DeadLetterBrowser browser) {
 	}
 
 	/**
-	 * Adds a {@code MERGE_BEGUN} event for each silent merge that may have reached the
+	 * Adds a {@code MERGE_BEGUN} event for each silent merge that has reserved the
 	 * record. A merge is silent if its instance stopped reporting before the end. A crash
-	 * loses the last second of the journal, so any dead letter that was unresolved at the
-	 * start of that merge may have run.
+	 * loses the last second of the journal, but a letter is passed on only after its
+	 * reservation is stored.
 	 */
-	private static Set<RecordEvent> withSilentMerges(Origin record, RecordStatus.State state, Set<RecordEvent> found,
+	static Set<RecordEvent> withSilentMerges(Origin record, RecordStatus.State state, Set<RecordEvent> found,
 			Supplier<List<JobView>> silent) {
-		Optional<Instant> purged = found.stream()
-			.filter((event) -> event.kind() == RecordEvent.Kind.PURGED)
-			.flatMap((event) -> Stream.ofNullable(event.at()))
-			.max(Comparator.naturalOrder());
-		boolean isUnresolved = state == RecordStatus.State.DEAD_LETTERED;
-		if (!isUnresolved && purged.isEmpty()) {
+		if (state != RecordStatus.State.DEAD_LETTERED && found.stream().allMatch((event) -> event.job() == null)) {
 			return found;
 		}
 		Set<RecordEvent> events = new HashSet<>(found);
 		for (JobView job : silent.get()) {
-			// The merge may have reached the record if the record existed and was not
-			// yet purged when the merge began. If the journal has an event of that
-			// merge, no guess is needed.
-			if (record.timestamp() < job.created().plus(CLOCK_SKEW).toEpochMilli()
-					&& (isUnresolved || purged.filter(job.created()::isBefore).isPresent())
-					&& found.stream().noneMatch((event) -> job.id().equals(event.job()))) {
+			List<RecordEvent.Kind> ofJob = found.stream()
+				.filter((event) -> job.id().equals(event.job()))
+				.map(RecordEvent::kind)
+				.toList();
+			if (ofJob.equals(List.of(RecordEvent.Kind.MERGE_RESERVED))
+					|| (ofJob.isEmpty() && mayHaveTakenUnreserved(job, record, state, found))) {
 				events.add(new RecordEvent(RecordEvent.Kind.MERGE_BEGUN, job.created(), job.by(), job.reason(),
 						job.id(), job.target()));
 			}
 		}
 		return events;
+	}
+
+	/**
+	 * Jobs of earlier versions reserve nothing, and report no {@code finished}. Once
+	 * such a job runs, it may take any letter that exists and is not yet purged.
+	 */
+	private static boolean mayHaveTakenUnreserved(JobView job, Origin record, RecordStatus.State state,
+			Set<RecordEvent> found) {
+		return job.finished() == null && job.started() != null
+				&& record.timestamp() < job.created().plus(CLOCK_SKEW).toEpochMilli()
+				&& (state == RecordStatus.State.DEAD_LETTERED || found.stream()
+					.filter((event) -> event.kind() == RecordEvent.Kind.PURGED)
+					.flatMap((event) -> Stream.ofNullable(event.at()))
+					.anyMatch(job.created()::isBefore));
 	}
 
 	/**

@@ -6,6 +6,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -17,7 +19,9 @@ import org.springframework.context.ConfigurableApplicationContext;
 import io.queuestarter.QueueListener;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
+import io.queuestarter.internal.engine.journal.RecordEvent;
 import io.queuestarter.internal.view.report.Reports;
+import io.queuestarter.internal.view.search.RecordOutcome;
 import io.queuestarter.internal.view.search.RecordOutcomes;
 import io.queuestarter.internal.view.search.RecordStatus;
 import io.queuestarter.testkit.Broker;
@@ -63,15 +67,7 @@ class MergeKillTests {
 		assertThat(before).as("handled by the first process").hasSizeLessThan(LETTERS);
 		assertThat(Broker.committed(topic + ".dlq", topic + "-dlq", 0).metadata()).startsWith("qs4");
 		try (QueueApp idle = QueueApp.of(Idle.class).with("topic", topic).start()) {
-			RecordOutcomes outcomes = new RecordOutcomes(idle.bean(Reports.class), idle.bean(DeadLetterBrowser.class));
-			Origin unnoted = new Origin(topic, 0, LETTERS * SPREAD, 1);
-			Origin later = new Origin(topic, 1, LETTERS * SPREAD, Long.MAX_VALUE);
-			ProcessTrial.eventually()
-				.untilAsserted(() -> assertThat(outcomes.of(idle.queue("worker"),
-						Map.of(unnoted, RecordStatus.State.DEAD_LETTERED, later, RecordStatus.State.DEAD_LETTERED)))
-					.hasEntrySatisfying(unnoted,
-							(outcome) -> assertThat(outcome.text()).contains("A merge may have reached"))
-					.hasEntrySatisfying(later, (outcome) -> assertThat(outcome.mayHaveRun()).isFalse()));
+			assertOnlyLettersOfTheJobAreInDoubt(idle, topic, before);
 		}
 
 		try (ConfigurableApplicationContext second = MergeWorker.startHere(Broker.bootstrap(), topic, folder, 1);
@@ -90,6 +86,30 @@ class MergeKillTests {
 				LETTERS - all.size(), repeats);
 		assertThat(all).as("handled at least once").hasSize(LETTERS);
 		assertThat(repeats).as("repeated").isLessThanOrEqualTo(MergeWorker.RATE);
+	}
+
+	private static void assertOnlyLettersOfTheJobAreInDoubt(QueueApp idle, String topic, List<String> handled) {
+		// These letters name no original, so each is its own.
+		Map<String, Origin> letters = Broker.records(topic + "-dlq")
+			.stream()
+			.collect(Collectors.toMap((letter) -> letter.partition() + "@" + letter.offset(), Origin::ofCopy));
+		List<Origin> lastRun = handled.subList(handled.size() - 50, handled.size()).stream().map(letters::get).toList();
+		// The neighbours of those letters are outside the filter.
+		List<Origin> untouched = lastRun.stream()
+			.map((letter) -> letters.get(letter.partition() + "@" + (letter.offset() + 1)))
+			.toList();
+		Map<Origin, RecordStatus.State> states = Stream.concat(lastRun.stream(), untouched.stream())
+			.collect(Collectors.toMap((letter) -> letter, (letter) -> RecordStatus.State.DEAD_LETTERED));
+		Reports reports = idle.bean(Reports.class);
+		RecordOutcomes lookup = new RecordOutcomes(reports, idle.bean(DeadLetterBrowser.class));
+		ProcessTrial.eventually().until(() -> !reports.silentMerges(idle.queue("worker")).isEmpty());
+		ProcessTrial.eventually().untilAsserted(() -> {
+			Map<Origin, RecordOutcome> outcomes = lookup.of(idle.queue("worker"), states);
+			assertThat(untouched).map(outcomes::get).noneMatch(RecordOutcome::mayHaveRun);
+			assertThat(lastRun).map(outcomes::get)
+				.allMatch((outcome) -> outcome.text().contains("A merge may have reached")
+						|| outcome.events().stream().anyMatch((event) -> event.kind() == RecordEvent.Kind.MERGED));
+		});
 	}
 
 	/** Another instance of the worker, which starts no job. */

@@ -1,6 +1,7 @@
 package io.queuestarter.internal.view.search;
 
 import java.time.Instant;
+import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -8,7 +9,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+import io.queuestarter.internal.control.jobs.model.JobView;
+import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.journal.RecordEvent;
+import io.queuestarter.internal.view.report.transport.ReportText;
+import io.queuestarter.testkit.Broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -35,6 +40,9 @@ class RecordOutcomeTests {
 			MERGE_BEGUN:1 MERGED:2 PURGED:3,   PURGED,         true,  3, cut short.
 			MERGE_BEGUN:1 PROCESSED,           PROCESSED,      false, 2, cut short.
 			MERGE_BEGUN:1,                     UNKNOWN,        true,  1, cut short.
+			MERGE_RESERVED:1 PURGED:2,         PURGED,         false, 1, purged it.
+			MERGE_BEGUN:1 MERGE_WITHDRAWN:1 PURGED:2, PURGED,  false, 1, purged it.
+			MERGE_BEGUN:1 MERGE_WITHDRAWN:2 PURGED:3, PURGED,  true,  2, cut short.
 			LATE SKIPPED,                      SKIPPED,        true,  2, its effect.
 			FILTERED,                          FILTERED,       false, 1, before its handler.
 			ATTEMPTED FILTERED,                FILTERED,       true,  1, then dropped the record.
@@ -55,6 +63,37 @@ class RecordOutcomeTests {
 		assertThat(outcome.mayHaveRun()).isEqualTo(mayHaveRun);
 		assertThat(outcome.events()).hasSize(shown);
 		assertThat(outcome.text()).endsWith(end);
+	}
+
+	/** A report without {@code finished} is from an earlier version. */
+	@ParameterizedTest
+	@CsvSource(textBlock = """
+			started finished, DEAD_LETTERED,                      false
+			started finished, MERGE_RESERVED:1,                   true
+			finished,         MERGE_RESERVED:1,                   true
+			started finished, MERGE_RESERVED:2,                   false
+			started finished, MERGE_RESERVED:1 MERGE_WITHDRAWN:1, false
+			started finished, MERGE_RESERVED:1 MERGED:1,          false
+			started,          DEAD_LETTERED,                      true
+			'',               DEAD_LETTERED,                      false
+			""")
+	void mergeThatHasDiedCastsDoubtOnlyOnLettersThatItMayHaveTaken(String reported, String events, boolean mayHaveRun) {
+		JobView job = ReportText.read(Broker.bytes("""
+				id=1
+				queue=billing
+				action=MERGE
+				status=PENDING
+				target=handler
+				instance=7@billing
+				created=2026-12-26T10:00:00Z
+				""" + (reported.contains("started") ? "started=2026-12-26T10:00:01Z\n" : "")
+				+ (reported.contains("finished") ? "finished=0" : "")), JobView.class);
+		Set<RecordEvent> found = RecordOutcomes.withSilentMerges(new Origin("trips", 0, 7, 1_000),
+				RecordStatus.State.DEAD_LETTERED,
+				Stream.of(events.split(" ")).map(RecordOutcomeTests::event).collect(Collectors.toSet()),
+				() -> List.of(job));
+
+		assertThat(RecordOutcome.of(RecordStatus.State.DEAD_LETTERED, found, null).mayHaveRun()).isEqualTo(mayHaveRun);
 	}
 
 	/** The number of a job follows the colon. */

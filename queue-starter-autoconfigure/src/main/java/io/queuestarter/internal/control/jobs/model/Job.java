@@ -64,6 +64,19 @@ public final class Job {
 
 	private long scanned;
 
+	private @Nullable Long planned;
+
+	private long finished;
+
+	/** Whether something keeps all letters from starting. */
+	private boolean isBlocked;
+
+	/**
+	 * The time since the first letter began, without pauses of the job, and when that was
+	 * measured; null before the first letter.
+	 */
+	private @Nullable WorkTime workTime;
+
 	private long moved;
 
 	private long notDeleted;
@@ -90,6 +103,7 @@ public final class Job {
 		this.instance = instance;
 		this.request = request;
 		this.shownFilter = JobView.shortened(request.filter().parsedValues());
+		this.planned = request.plannedLetters();
 		this.created = time.now();
 		this.progressNanos = time.nanoTime();
 		for (JobTotals.Result result : JobTotals.Result.values()) {
@@ -135,6 +149,9 @@ public final class Job {
 		if (this.status != (paused ? JobStatus.RUNNING : JobStatus.PAUSED)) {
 			return false;
 		}
+		if (this.workTime != null) {
+			this.workTime = new WorkTime(workedNanos(this.workTime), this.time.nanoTime());
+		}
 		this.status = paused ? JobStatus.PAUSED : JobStatus.RUNNING;
 		noteProgress();
 		return true;
@@ -162,12 +179,32 @@ public final class Job {
 
 	/**
 	 * Notes the current progress.
-	 * @param obstacle what the job waits for, or {@code null}
+	 * @param obstacle what keeps all letters from starting, or {@code null}
+	 * @param stallReason what else the job waits for, or {@code null}
 	 */
-	public synchronized void progress(Map<TopicPartition, Long> positions, int inFlight, @Nullable String obstacle) {
+	public synchronized void progress(Map<TopicPartition, Long> positions, int inFlight, @Nullable String obstacle,
+			@Nullable String stallReason) {
 		this.positions = OrderedCopy.of(positions);
 		this.inFlight = inFlight;
-		this.waitsFor = obstacle;
+		this.isBlocked = obstacle != null;
+		this.waitsFor = (obstacle != null) ? obstacle : stallReason;
+	}
+
+	/** Sets the number of letters to move, for a job that has no plan. */
+	public synchronized void planned(long letters) {
+		this.planned = letters;
+	}
+
+	/** Notes that the move of a letter begins. */
+	public synchronized void began() {
+		if (this.workTime == null) {
+			this.workTime = new WorkTime(0, this.time.nanoTime());
+		}
+	}
+
+	/** Counts a move that has ended, with any result. */
+	public synchronized void finished() {
+		this.finished++;
 	}
 
 	/**
@@ -248,10 +285,10 @@ public final class Job {
 				this.request.reason(), this.shownFilter, merges ? this.request.target().toString() : null,
 				(this.request.edit() != null) ? this.request.edit().parts() : null, this.request.rate(),
 				(this.request.max() < Long.MAX_VALUE) ? this.request.max() : null, this.instance, this.created,
-				this.started, this.ended, text(this.ends), text(this.positions), this.toScan, this.scanned, this.moved,
-				this.notDeleted, this.failedAgain, this.request.filter().withUncompared(this.skipped),
-				List.copyOf(this.listed), this.failed, this.inFlight, rate(now), eta(now), this.waitsFor,
-				this.lastError);
+				this.started, this.ended, text(this.ends), text(this.positions), this.toScan, this.scanned,
+				(this.planned != null) ? Long.valueOf(Math.max(this.planned, this.finished)) : null, this.finished,
+				this.moved, this.notDeleted, this.failedAgain, this.request.filter().withUncompared(this.skipped),
+				List.copyOf(this.listed), this.failed, this.inFlight, rate(now), eta(), this.waitsFor, this.lastError);
 	}
 
 	/** Progress for the log, without the counts that are 0. */
@@ -267,8 +304,8 @@ public final class Job {
 			text.add(view.failed() + " failed");
 		}
 		view.skipped().forEach((reason, count) -> text.add(count + " skipped (" + reason + ")"));
-		return String.format(Locale.ROOT, "%s; %d of %d offsets scanned, %.1f dead letters per second", text,
-				view.scanned(), view.toScan(), view.ratePerSecond());
+		return String.format(Locale.ROOT, "%s; %d%s finished, %.1f dead letters per second", text, view.finished(),
+				(view.planned() != null) ? " of " + view.planned() : "", view.ratePerSecond());
 	}
 
 	/** Resolved dead letters per second, rounded to one decimal place. */
@@ -282,17 +319,23 @@ public final class Job {
 		return Math.round(this.moved * 10_000.0 / millis) / 10.0;
 	}
 
-	private @Nullable Duration eta(Instant now) {
-		Instant begin = this.started;
-		long left = 0;
-		for (Map.Entry<TopicPartition, Long> entry : this.ends.entrySet()) {
-			left += Math.max(0, entry.getValue() - this.positions.getOrDefault(entry.getKey(), 0L));
-		}
-		long passed = this.toScan - left;
-		if (begin == null || this.status.isEnded() || passed <= 0) {
+	/**
+	 * The time for the remaining letters at the pace of the finished ones, and at least
+	 * what the rate needs. Offsets say nothing about it, because the job passes resolved
+	 * letters and those outside its filter at once.
+	 */
+	private @Nullable Duration eta() {
+		if (this.planned == null || this.workTime == null || this.finished == 0 || this.isBlocked
+				|| this.status != JobStatus.RUNNING) {
 			return null;
 		}
-		return Duration.ofMillis(Duration.between(begin, now).toMillis() * left / passed);
+		double millisEach = Math.max(workedNanos(this.workTime) / 1e6 / this.finished,
+				(this.request.rate() > 0) ? 1_000.0 / this.request.rate() : 0);
+		return Duration.ofMillis(Math.round(millisEach * Math.max(0, this.planned - this.finished)));
+	}
+
+	private long workedNanos(WorkTime last) {
+		return last.nanos() + ((this.status != JobStatus.PAUSED) ? this.time.nanoTime() - last.measuredNanos() : 0);
 	}
 
 	private static Map<String, Long> text(Map<TopicPartition, Long> offsets) {
@@ -305,6 +348,10 @@ public final class Job {
 	public String toString() {
 		return this.request.action().name().toLowerCase(Locale.ROOT) + " job '" + this.id + "' of queue '" + this.queue
 				+ "'";
+	}
+
+	private record WorkTime(long nanos, long measuredNanos) {
+
 	}
 
 }

@@ -44,6 +44,11 @@ public record JobRequest(JobAction action, LetterFilter filter, JobTarget target
 				this.reason, this.options);
 	}
 
+	/** How many letters the job's plan has counted to move, or null without a plan. */
+	public @Nullable Long plannedLetters() {
+		return (this.ends != null) ? this.ends.letters() : null;
+	}
+
 	/**
 	 * Determines where the job stops in each partition: at the current end, the end of
 	 * the plan, or after the last offset of the filter, whichever comes first.

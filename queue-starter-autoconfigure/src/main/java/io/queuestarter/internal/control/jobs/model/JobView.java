@@ -32,6 +32,9 @@ import io.queuestarter.internal.base.log.Text;
  * @param position current offsets by partition
  * @param toScan number of offsets to read in total
  * @param scanned number of dead letters read, including resolved ones
+ * @param planned number of dead letters to move, or {@code null} until they are counted
+ * @param finished how many of {@code planned} the job is through with, also without
+ * success; {@code null} for a job of an earlier version
  * @param moved number of dead letters processed, written to a topic or purged
  * @param notDeleted how many letters a purge of all only marks as resolved, because
  * letters of other queues come before them
@@ -41,7 +44,7 @@ import io.queuestarter.internal.base.log.Text;
  * @param failed number of dead letters that could not be moved; they stay
  * @param inFlight number of dead letters in flight
  * @param ratePerSecond average number moved per second
- * @param eta estimated remaining time, or {@code null} if unknown
+ * @param eta estimated time for the rest of {@code planned}, or {@code null} if unknown
  * @param waitsFor what currently blocks the job, or {@code null}
  * @param lastError the last error, or {@code null}
  */
@@ -49,9 +52,9 @@ public record JobView(String id, String queue, JobAction action, JobStatus statu
 		@Nullable String reason, Map<String, Object> filter, @Nullable String target, @Nullable List<String> edited,
 		int rate, @Nullable Long max, String instance, Instant created, @Nullable Instant started,
 		@Nullable Instant ended, Map<String, Long> snapshotEnd, Map<String, Long> position, long toScan, long scanned,
-		long moved, long notDeleted, long failedAgain, Map<String, Long> skipped, List<Skipped> skippedLetters,
-		long failed, int inFlight, double ratePerSecond, @Nullable Duration eta, @Nullable String waitsFor,
-		@Nullable String lastError) {
+		@Nullable Long planned, @Nullable Long finished, long moved, long notDeleted, long failedAgain,
+		Map<String, Long> skipped, List<Skipped> skippedLetters, long failed, int inFlight, double ratePerSecond,
+		@Nullable Duration eta, @Nullable String waitsFor, @Nullable String lastError) {
 
 	/** Replaces the value of a filter condition that must not be shown. */
 	public static final String HIDDEN = "(hidden)";
@@ -61,6 +64,14 @@ public record JobView(String id, String queue, JobAction action, JobStatus statu
 
 	/** Filter conditions whose values may contain data of records. */
 	private static final Set<String> CONTENT = Set.of("key", "contains", "header");
+
+	/**
+	 * Drops the estimate of a job that has died, or whose earlier version has derived it
+	 * from offsets.
+	 */
+	public JobView {
+		eta = (planned != null && !status.isEnded()) ? eta : null;
+	}
 
 	/**
 	 * Shortens the values of a filter, such as a long list of offsets, so that a report
@@ -91,8 +102,9 @@ public record JobView(String id, String queue, JobAction action, JobStatus statu
 			@Nullable String newError) {
 		return new JobView(this.id, this.queue, this.action, newStatus, this.by, this.reason, shownFilter, this.target,
 				this.edited, this.rate, this.max, this.instance, this.created, this.started, newEnd, this.snapshotEnd,
-				this.position, this.toScan, this.scanned, this.moved, this.notDeleted, this.failedAgain, this.skipped,
-				this.skippedLetters, this.failed, this.inFlight, this.ratePerSecond, this.eta, this.waitsFor, newError);
+				this.position, this.toScan, this.scanned, this.planned, this.finished, this.moved, this.notDeleted,
+				this.failedAgain, this.skipped, this.skippedLetters, this.failed, this.inFlight, this.ratePerSecond,
+				this.eta, this.waitsFor, newError);
 	}
 
 	/**

@@ -14,11 +14,17 @@ import org.jspecify.annotations.Nullable;
  * @param offsets end offsets by partition
  * @param topics topic ids by name; the offsets are invalid if a topic is created again
  * @param made when the plan was made, if known; letters that were not due then stay
+ * @param letters how many letters the plan has counted to move, if known
  */
-public record PlanEnds(Map<TopicPartition, Long> offsets, Map<String, Uuid> topics, @Nullable Instant made) {
+public record PlanEnds(Map<TopicPartition, Long> offsets, Map<String, Uuid> topics, @Nullable Instant made,
+		@Nullable Long letters) {
 
 	public PlanEnds(Map<TopicPartition, Long> offsets, Map<String, Uuid> topics) {
 		this(offsets, topics, null);
+	}
+
+	public PlanEnds(Map<TopicPartition, Long> offsets, Map<String, Uuid> topics, @Nullable Instant made) {
+		this(offsets, topics, made, null);
 	}
 
 }

@@ -301,7 +301,8 @@ public final class HandlerMover implements Mover {
 			return switch (this.delivery.state()) {
 				case SETTLED -> MoveResult.PROCESSED;
 				case COPIED -> this.delivery.waitedFor(WaitReason.MOVE) ? MoveResult.DONE : MoveResult.FAILED_AGAIN;
-				case RELEASED -> MoveResult.RELEASED;
+				case RELEASED -> (this.delivery.isBegun() || this.delivery.mayHaveCopy()) ? MoveResult.RELEASED
+						: MoveResult.NOT_BEGUN;
 				default -> null;
 			};
 		}

@@ -1,5 +1,6 @@
 package io.queuestarter.internal.control.jobs.move;
 
+import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.RecordBatchTooLargeException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.errors.SerializationException;
@@ -26,10 +27,20 @@ public record MoveResult(End end, @Nullable Throwable error) {
 
 	static final MoveResult RELEASED = new MoveResult(End.RELEASED, null);
 
+	static final MoveResult NOT_BEGUN = new MoveResult(End.NOT_BEGUN, null);
+
 	static final MoveResult SUPERSEDED = new MoveResult(End.SUPERSEDED, null);
 
 	static MoveResult failed(Throwable error) {
 		return new MoveResult(isOfLetter(error) ? End.UNFIT : End.FAILED, error);
+	}
+
+	/**
+	 * Whether the letter stays unresolved, although it may have reached the handler or
+	 * the target. A write that the broker has refused has not.
+	 */
+	public boolean isInDoubt() {
+		return this.end == End.RELEASED || (this.end == End.FAILED && !(this.error instanceof AuthorizationException));
 	}
 
 	/** Whether the error concerns only this record, not the target. */
@@ -49,8 +60,14 @@ public record MoveResult(End end, @Nullable Throwable error) {
 		/** The handler failed again, and the broker acknowledged the new dead letter. */
 		FAILED_AGAIN,
 
-		/** The move was cancelled; the dead letter stays unresolved. */
+		/**
+		 * The move was cancelled, and may have had an effect; the dead letter stays
+		 * unresolved.
+		 */
 		RELEASED,
+
+		/** The move was cancelled before any call or write; the dead letter stays. */
+		NOT_BEGUN,
 
 		/** A later record of its key had finished at its turn; it stays unresolved. */
 		SUPERSEDED,

@@ -196,7 +196,7 @@ final class PlanCount {
 			left += this.later.left();
 		}
 		PlanEnds ends = new PlanEnds((this.toMove == this.request.max()) ? OrderedCopy.of(this.reached) : this.counted,
-				this.pass.topics());
+				this.pass.topics(), null, this.toMove);
 		return new Plan(this.request.until(ends), this.matched, this.toMove, this.notDeleted, scanned, scanned + left,
 				this.pass.left() == 0 && this.unchecked.isEmpty(), new TreeMap<>(this.perException),
 				new TreeMap<>(this.perTarget), this.old, this.request.filter().withUncompared(this.skipped),

@@ -52,6 +52,9 @@ final class AnnouncingMover implements Mover {
 	/** The letters that wait for their note, and those behind them. */
 	private final List<DeadLetter> waiting = new ArrayList<>();
 
+	/** Letters that still waited when the job stopped. */
+	private final List<DeadLetter> dropped = new ArrayList<>();
+
 	/** Letters in flight that a note lists. */
 	private final Set<DeadLetter> announced = new HashSet<>();
 
@@ -100,6 +103,8 @@ final class AnnouncingMover implements Mover {
 
 	@Override
 	public void collect(BiConsumer<DeadLetter, MoveResult> sink) {
+		this.dropped.forEach((letter) -> sink.accept(letter, new MoveResult(MoveResult.End.NOT_BEGUN, null)));
+		this.dropped.clear();
 		if (!this.waiting.isEmpty() && this.notice.isOver() && announce()) {
 			this.announced.addAll(this.waiting);
 			this.waiting.forEach(this.target::move);
@@ -162,6 +167,7 @@ final class AnnouncingMover implements Mover {
 
 	@Override
 	public void stop() {
+		this.dropped.addAll(this.waiting);
 		this.waiting.clear();
 		this.target.stop();
 	}

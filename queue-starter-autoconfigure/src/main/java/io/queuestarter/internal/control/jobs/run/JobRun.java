@@ -216,8 +216,9 @@ public final class JobRun implements Runnable {
 							&& this.job.request().filter().mayMatch(letter) && selector.skipReason(letter) == null)
 					: null;
 			try (Mover mover = mover(handler, order)) {
-				new LetterLoop(this.job, batch(order != null), guard::check, feed, resolved, mover, selector, listener,
-						JobJournal.of(this.job, this.queue.journal()),
+				new LetterLoop(this.job, batch(order != null), guard::check, feed, resolved, mover, selector,
+						new JobSelection(this.job, selector, resolved, feed, scanner, ends), listener,
+						new JobJournal(this.job, this.queue, this.results),
 						new FirstLetters(this.job, this.queue, this.results, handler::stores), order)
 					.run();
 			}

@@ -26,13 +26,17 @@ import io.queuestarter.internal.engine.delivery.range.RangeMemory;
  * Reads the dead letters of a job up to given end offsets, and merges the partitions by
  * timestamp, oldest first. To know which letter is the oldest, it waits until each
  * unfinished partition has a polled record. If its buffer is full, or the job needs no
- * order, it does not wait, and supplies the oldest letter that it has. <em>Job thread
+ * order, it does not wait, and supplies the oldest letter that it has. A record is lined
+ * up before it is taken, so that the job knows its next letters. <em>Job thread
  * only.</em>
  */
 final class LetterFeed {
 
 	/** Polled records to buffer, over all partitions. */
 	private static final int MAX_BUFFERED_RECORDS = 5_000;
+
+	/** Maximum number of records in line, in addition to those. */
+	private static final int MAX_LINE = 20_000;
 
 	/**
 	 * Maximum size of the buffered records. The job's share of the heap may lower it.
@@ -69,7 +73,13 @@ final class LetterFeed {
 
 	private final Map<TopicPartition, ArrayDeque<ConsumerRecord<byte[], byte[]>>> polled = new HashMap<>();
 
-	/** Bytes of all polled records. */
+	/** The next records, in the order in which they are taken. */
+	private final ArrayDeque<ConsumerRecord<byte[], byte[]>> line = new ArrayDeque<>();
+
+	/** The offset after the last record that was lined up, by partition. */
+	private final Map<TopicPartition, Long> linedUpTo = new HashMap<>();
+
+	/** Bytes of all polled records, including those in line. */
 	private long bytes;
 
 	/** Partitions with nothing left to poll. */
@@ -98,6 +108,11 @@ final class LetterFeed {
 
 	/** Whether all records were taken. */
 	boolean isExhausted() {
+		return isLinedUp() && this.line.isEmpty();
+	}
+
+	/** Whether all records were lined up. */
+	boolean isLinedUp() {
 		return this.awaited.isEmpty() && this.firsts.isEmpty();
 	}
 
@@ -156,10 +171,33 @@ final class LetterFeed {
 	}
 
 	/**
-	 * Returns the oldest record, or null if a partition must be polled first.
+	 * Adds the oldest polled record to the line, and returns it. Returns null if a
+	 * partition must be polled first, or if the line is full.
 	 */
+	@Nullable ConsumerRecord<byte[], byte[]> lineUp() {
+		boolean canPoll = this.bytes < this.maxBytes || !this.line.isEmpty();
+		if ((this.isOrdered && !this.awaited.isEmpty() && canPoll) || this.firsts.isEmpty()
+				|| this.line.size() >= MAX_LINE) {
+			return null;
+		}
+		ConsumerRecord<byte[], byte[]> record = this.firsts.remove();
+		TopicPartition partition = new TopicPartition(record.topic(), record.partition());
+		ArrayDeque<ConsumerRecord<byte[], byte[]>> waiting = Objects.requireNonNull(this.polled.get(partition));
+		waiting.remove();
+		if (!waiting.isEmpty()) {
+			this.firsts.add(waiting.element());
+		}
+		else if (!this.exhausted.contains(partition)) {
+			this.awaited.add(partition);
+		}
+		this.line.add(record);
+		this.linedUpTo.put(partition, record.offset() + 1);
+		return record;
+	}
+
+	/** Returns the first record in line, or null. */
 	@Nullable ConsumerRecord<byte[], byte[]> peek() {
-		return (this.isOrdered && !this.awaited.isEmpty() && this.bytes < this.maxBytes) ? null : this.firsts.peek();
+		return this.line.peek();
 	}
 
 	/**
@@ -168,15 +206,7 @@ final class LetterFeed {
 	 */
 	long take(ConsumerRecord<byte[], byte[]> record) {
 		TopicPartition partition = new TopicPartition(record.topic(), record.partition());
-		ArrayDeque<ConsumerRecord<byte[], byte[]>> waiting = Objects.requireNonNull(this.polled.get(partition));
-		waiting.remove();
-		this.firsts.remove();
-		if (!waiting.isEmpty()) {
-			this.firsts.add(waiting.element());
-		}
-		else if (!this.exhausted.contains(partition)) {
-			this.awaited.add(partition);
-		}
+		this.line.remove();
 		this.bytes -= RangeMemory.sizeOf(record);
 		Long expected = this.positions.put(partition, record.offset() + 1);
 		return (expected != null) ? expected : record.offset();
@@ -198,7 +228,8 @@ final class LetterFeed {
 		Map<TopicPartition, Long> reached = new HashMap<>(this.positions);
 		for (TopicPartition partition : this.exhausted) {
 			ArrayDeque<ConsumerRecord<byte[], byte[]>> waiting = this.polled.get(partition);
-			if (waiting == null || waiting.isEmpty()) {
+			boolean isInLine = this.linedUpTo.getOrDefault(partition, 0L) > reached.getOrDefault(partition, 0L);
+			if ((waiting == null || waiting.isEmpty()) && !isInLine) {
 				reached.merge(partition, this.ends.getOrDefault(partition, 0L), Math::max);
 			}
 		}

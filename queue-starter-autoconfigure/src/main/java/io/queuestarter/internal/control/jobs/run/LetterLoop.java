@@ -67,6 +67,10 @@ final class LetterLoop {
 
 	private final LetterSelector selector;
 
+	private final JobSelection selection;
+
+	private final NextLetters next;
+
 	private final @Nullable SupersededLetters order;
 
 	private final ListenerWait listener;
@@ -96,8 +100,8 @@ final class LetterLoop {
 	 * @param order finds the superseded letters, or {@code null} if they run, too
 	 */
 	LetterLoop(Job job, int batch, Runnable lockCheck, LetterFeed feed, ResolvedLog resolved, Mover mover,
-			LetterSelector selector, ListenerWait listener, JobJournal journal, FirstLetters firstLetters,
-			@Nullable SupersededLetters order) {
+			LetterSelector selector, JobSelection selection, ListenerWait listener, JobJournal journal,
+			FirstLetters firstLetters, @Nullable SupersededLetters order) {
 		this.order = order;
 		this.listener = listener;
 		this.journal = journal;
@@ -111,6 +115,9 @@ final class LetterLoop {
 		this.resolved = resolved;
 		this.mover = mover;
 		this.selector = selector;
+		this.selection = selection;
+		this.next = new NextLetters(feed, (letter) -> !isMovedEarly(letter) && selection.isToMove(letter), journal,
+				this.time);
 		this.firstLetters = firstLetters;
 		this.limiter = limiter(job.request().rate());
 	}
@@ -155,18 +162,25 @@ final class LetterLoop {
 			String obstacle = this.job.isPaused() ? "action resume" + this.firstLetters.pauseReason()
 					: this.mover.obstacle();
 			boolean more = obstacle == null && takeAll();
-			this.job.progress(this.feed.positions(), this.mover.inFlight(),
-					(obstacle != null) ? obstacle : stallReason());
+			this.job.progress(this.feed.positions(), this.mover.inFlight(), obstacle,
+					(obstacle != null) ? null : stallReason());
 			commitIfDue();
+			this.selection.count();
 			logIfDue();
-			boolean busy = more || this.mover.inFlight() > 0 || this.resolved.unsaved() > 0;
+			boolean busy = more || this.mover.inFlight() > 0 || this.resolved.unsaved() > 0
+					|| this.journal.isWaiting();
 			this.feed.poll(busy ? BUSY_POLL_TIMEOUT : POLL_TIMEOUT, !isDone());
+		}
+		// The last poll may have found the end.
+		if (!this.job.isCancelled()) {
+			this.selection.count();
 		}
 	}
 
 	private @Nullable String stallReason() {
 		String awaited = (this.listener.obstacle() != null) ? this.listener.obstacle() : this.firstLetters.obstacle();
 		awaited = (awaited == null && this.order != null) ? this.order.obstacle() : awaited;
+		awaited = (awaited != null) ? awaited : this.journal.obstacle();
 		return (awaited != null) ? awaited : this.mover.stallReason();
 	}
 
@@ -181,6 +195,7 @@ final class LetterLoop {
 	 */
 	private boolean takeAll() {
 		long deadlineNanos = this.time.nanoTime() + MAX_TIME_BETWEEN_POLLS.toNanos();
+		this.next.lineUp(this.job.request().max() - this.startedMoves);
 		while (this.startedMoves < this.job.request().max()) {
 			if (this.time.nanoTime() - deadlineNanos > 0) {
 				return true;
@@ -198,13 +213,12 @@ final class LetterLoop {
 
 	/**
 	 * Moves or skips the next record. Returns false if it must wait for the rate, other
-	 * letters or the dead-letter listener, and stays in the feed.
+	 * letters, the journal or the dead-letter listener, and stays in the feed.
 	 */
 	private boolean take(ConsumerRecord<byte[], byte[]> record) {
 		DeadLetter letter = DeadLetter.of(record);
 		TopicPartition partition = letter.partition();
-		boolean matches = !this.resolved.of(partition).contains(record.offset())
-				&& (this.order == null || !this.order.isMoved(letter)) && this.selector.selects(letter);
+		boolean matches = !isMovedEarly(letter) && this.selection.matches(letter);
 		SkipReason reason = matches ? this.selector.skipReason(letter) : null;
 		String refusal = (matches && reason == null) ? this.selector.refusal(letter) : null;
 		if (this.order != null && matches && reason == null && refusal == null) {
@@ -219,10 +233,12 @@ final class LetterLoop {
 		}
 		boolean moves = matches && reason == null && refusal == null;
 		boolean isKept = this.selector.keeps(letter);
-		if ((moves && !mayMove()) || (!isKept && this.listener.holds(letter))) {
+		if ((moves && !mayMove(letter)) || (!isKept && this.listener.holds(letter))) {
 			return false;
 		}
 		long expected = this.feed.take(record);
+		this.next.taken(record);
+		this.selection.passed(letter, matches && !moves);
 		// Offsets without a record count as resolved, so that the watermark can pass
 		// them.
 		if (expected < record.offset()) {
@@ -243,7 +259,14 @@ final class LetterLoop {
 		if (moves) {
 			move(letter);
 		}
+		else {
+			this.journal.skipped(letter);
+		}
 		return true;
+	}
+
+	private boolean isMovedEarly(DeadLetter letter) {
+		return this.order != null && this.order.isMoved(letter);
 	}
 
 	/**
@@ -251,9 +274,9 @@ final class LetterLoop {
 	 * it must stay, it is counted when the job reaches it.
 	 */
 	private boolean takeEarly(DeadLetter letter, SupersededLetters check) {
-		boolean moves = this.selector.selects(letter) && this.selector.refusal(letter) == null
+		boolean moves = this.selection.matches(letter) && this.selector.refusal(letter) == null
 				&& !check.isSuperseded(letter);
-		if (moves && !mayMove()) {
+		if (moves && !mayMove(letter)) {
 			return false;
 		}
 		check.tookEarly(letter, moves);
@@ -265,6 +288,7 @@ final class LetterLoop {
 
 	private void move(DeadLetter letter) {
 		this.startedMoves++;
+		this.job.began();
 		warnIfOld(letter);
 		this.journal.begins(letter);
 		this.mover.move(letter);
@@ -280,27 +304,28 @@ final class LetterLoop {
 		}
 	}
 
-	private boolean mayMove() {
+	private boolean mayMove(DeadLetter letter) {
 		return this.firstLetters.allowsNext(this.startedMoves)
 				&& this.mover.inFlight() + this.resolved.unsaved() < this.batch && this.mover.hasCapacity()
-				&& (this.limiter == null || this.limiter.acquirePermission());
+				&& this.journal.allows(letter) && (this.limiter == null || this.limiter.acquirePermission());
 	}
 
 	private void collect() {
 		this.mover.collect((letter, result) -> {
 			this.firstLetters.ended(letter, result.end());
+			this.journal.ended(letter, result);
+			boolean isCancelled = result.end() == MoveResult.End.RELEASED || result.end() == MoveResult.End.NOT_BEGUN;
+			if (isCancelled && this.finishing) {
+				return;
+			}
+			this.job.finished();
 			switch (result.end()) {
 				case PROCESSED, DONE, FAILED_AGAIN -> {
 					this.failuresInARow = 0;
-					this.journal.resolved(letter);
 					this.resolved.resolved(letter.partition(), letter.offset());
 					this.job.moved(result.end() == MoveResult.End.FAILED_AGAIN);
 				}
-				case RELEASED -> {
-					if (!this.finishing) {
-						this.job.failed(letter, "cancelled", "cancelled because the queue stopped");
-					}
-				}
+				case RELEASED, NOT_BEGUN -> this.job.failed(letter, "cancelled", "cancelled because the queue stopped");
 				case SUPERSEDED -> this.job.skipped(letter, SkipReason.SUPERSEDED);
 				case UNFIT -> this.job.failed(letter, name(result), String.valueOf(result.error()));
 				case FAILED -> failed(letter, result);
@@ -353,7 +378,7 @@ final class LetterLoop {
 		}
 		this.mover.close();
 		collect();
-		this.job.progress(this.feed.positions(), this.mover.inFlight(), null);
+		this.job.progress(this.feed.positions(), this.mover.inFlight(), null, null);
 		this.feed.tails().forEach((partition, tail) -> this.resolved.of(partition).add(tail.start(), tail.end() - 1));
 		this.resolved.save();
 	}

@@ -9,8 +9,9 @@ import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * Tells a job what has become of letters that it has handed to the owners of their
- * partitions, which may be other instances.
+ * A job's access to the results of letters in the stored journal. It tells what has become
+ * of letters that the job has handed to the owners of their partitions, which may be other
+ * instances.
  */
 @FunctionalInterface
 public interface MergeResults {
@@ -25,5 +26,13 @@ public interface MergeResults {
 	 * that cannot be known
 	 */
 	@Nullable BooleanSupplier watch(Queue queue, Collection<Origin> records);
+
+	/**
+	 * Has the latest events of a queue's journal written now. Never blocks.
+	 * @return {@code false} if the journal cannot be written
+	 */
+	default boolean storeJournal(Queue queue) {
+		return false;
+	}
 
 }

@@ -71,8 +71,9 @@ public final class JournalLookup {
 
 	/** Events that are not the outcome of a record. */
 	private static final Set<RecordEvent.Kind> INTERMEDIATE_EVENTS = Set.of(RecordEvent.Kind.ATTEMPTED,
-			RecordEvent.Kind.BATCH_FAILED, RecordEvent.Kind.PARTLY_COMMITTED, RecordEvent.Kind.MERGE_BEGUN,
-			RecordEvent.Kind.LATE, RecordEvent.Kind.MAY_HAVE_RUN);
+			RecordEvent.Kind.BATCH_FAILED, RecordEvent.Kind.PARTLY_COMMITTED, RecordEvent.Kind.MERGE_RESERVED,
+			RecordEvent.Kind.MERGE_BEGUN, RecordEvent.Kind.MERGE_WITHDRAWN, RecordEvent.Kind.LATE,
+			RecordEvent.Kind.MAY_HAVE_RUN);
 
 	private final Queue queue;
 
@@ -114,6 +115,11 @@ public final class JournalLookup {
 
 	public Set<RecordEvent> eventsOf(Origin record) {
 		return this.events.getOrDefault(record, Set.of());
+	}
+
+	/** Whether the report topic can be used now. Never blocks. */
+	public boolean hasTopic() {
+		return this.topicProblem.get() == null;
 	}
 
 	/** Why events may be missing, or null. */

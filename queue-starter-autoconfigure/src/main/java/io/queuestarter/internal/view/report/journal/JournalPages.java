@@ -8,6 +8,8 @@ import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.apache.kafka.common.TopicPartition;
@@ -46,6 +48,9 @@ public final class JournalPages {
 	 * Estimated length of an entry, without its topic name and the details of its event.
 	 */
 	private static final int ENTRY_CHARACTERS = 210;
+
+	/** The memory of a block that a page keeps, in characters. */
+	private static final int BLOCK_CHARACTERS = 80;
 
 	/**
 	 * Limit for all pages in memory; a character takes up to four bytes there. Beyond it,
@@ -103,7 +108,7 @@ public final class JournalPages {
 	public synchronized void written(long number) {
 		this.drafts.stream()
 			.filter((draft) -> draft.number == number)
-			.forEach((draft) -> draft.writtenVersion = draft.sentVersion);
+			.forEach(Draft::written);
 	}
 
 	public synchronized List<JournalPage> inMemory() {
@@ -121,6 +126,9 @@ public final class JournalPages {
 		private final Instant opened;
 
 		private final Map<EntryKey, Records> entries = new LinkedHashMap<>();
+
+		/** The blocks that a merge waits for, by the version that has added them. */
+		private final NavigableMap<Long, JournalBlock> awaited = new TreeMap<>();
 
 		private int ranges;
 
@@ -146,6 +154,16 @@ public final class JournalPages {
 			this.ranges += after.offsets().size() - ((before != null) ? before.offsets().size() : 1);
 			this.characters += (before != null) ? 0 : entryKey.characters();
 			this.version++;
+			if (block.key().kind() == RecordEvent.Kind.MERGE_RESERVED) {
+				this.awaited.put(this.version, block);
+			}
+		}
+
+		void written() {
+			this.writtenVersion = this.sentVersion;
+			Map<Long, JournalBlock> stored = this.awaited.headMap(this.writtenVersion, true);
+			stored.values().forEach(JournalBlock::markStored);
+			stored.clear();
 		}
 
 		boolean isFull(Instant now) {
@@ -159,10 +177,10 @@ public final class JournalPages {
 
 		/**
 		 * Estimated length of the page's text, with four characters for each offset
-		 * range.
+		 * range, and with the blocks that it keeps.
 		 */
 		int size() {
-			return this.characters + 4 * this.ranges;
+			return this.characters + 4 * this.ranges + BLOCK_CHARACTERS * this.awaited.size();
 		}
 
 		JournalPage page() {

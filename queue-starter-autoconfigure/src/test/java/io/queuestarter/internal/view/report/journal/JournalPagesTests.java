@@ -13,6 +13,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.Test;
 
 import io.queuestarter.internal.engine.delivery.headers.Origin;
+import io.queuestarter.internal.engine.journal.JournalBlock;
 import io.queuestarter.internal.engine.journal.OperatorAction;
 import io.queuestarter.internal.engine.journal.RecordEvent;
 import io.queuestarter.internal.engine.journal.RecordJournal;
@@ -63,15 +64,17 @@ class JournalPagesTests {
 
 	@Test
 	void pageThatGrowsDuringItsWriteIsWrittenAgain() {
-		add(1);
+		JournalBlock sent = this.journal.addJobEvent(record(1), RecordEvent.Kind.MERGE_RESERVED, PURGE);
 		this.pages.add(this.journal.take(), Instant.EPOCH);
 		this.pages.unwritten();
-		add(2);
+		JournalBlock later = this.journal.addJobEvent(record(2), RecordEvent.Kind.MERGE_RESERVED, PURGE);
 		this.pages.add(this.journal.take(), Instant.EPOCH);
 
 		this.pages.written(0);
 
 		assertThat(this.pages.unwritten()).containsOnlyKeys(0L);
+		assertThat(sent.isStored()).isTrue();
+		assertThat(later.isStored()).isFalse();
 	}
 
 	private void add(long offset) {
