@@ -65,7 +65,7 @@ export function giveUp(id, waiting) {
       say('Waiting for the instances ...');
       /** @type {{ records: number, complete: boolean }} */
       const result = await send(['queuedlq', id], { action: 'give-up', dryRun: false, ...given });
-      return `Dead-lettered ${some(result.records, 'record')}.` + (result.complete ? '' : ' Not all instances have answered.');
+      return `Being dead-lettered: ${some(result.records, 'record')}.` + (result.complete ? '' : ' Not all instances have answered.');
     }) }, 'Dead-letter them'));
 }
 

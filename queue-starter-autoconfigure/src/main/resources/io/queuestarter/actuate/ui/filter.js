@@ -19,7 +19,7 @@ const WORDS = { kind: (type) => 'exception ' + shortName(type), exception: (type
 
 /** @param {Record<string, unknown>} filter as the endpoints have it */
 export const inWords = (filter) => Object.entries(filter)
-  .map(([name, value]) => brief(WORDS[name]?.(String(value)) ?? `${name} ${value}`, LONGEST_VALUE)).join(', ') || 'all of them';
+  .map(([name, value]) => brief(WORDS[name]?.(String(value)).replace('"(hidden)"', '(hidden)') ?? `${name} ${value}`, LONGEST_VALUE)).join(', ') || 'all of them';
 
 /**
  * The filter for the endpoints.

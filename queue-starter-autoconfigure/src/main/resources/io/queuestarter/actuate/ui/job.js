@@ -59,10 +59,24 @@ export function progressOf({ finished: through, moved, planned, status, eta }) {
     status === 'RUNNING' && eta && quiet(`about ${duration(eta)} left`));
 }
 
+/** @type {Map<string, string>} by job */
+const filters = new Map();
+
+/**
+ * A job's filter in words. Only its own instance knows a key or a text in it, so those are remembered.
+ * @param {Job} job
+ */
+export function lettersOf({ id, filter }) {
+  if (!filters.has(id) || !Object.values(filter).includes('(hidden)')) {
+    filters.set(id, inWords(filter));
+  }
+  return filters.get(id);
+}
+
 /** @typedef {{ job: Job, chosen?: string, atEnd?: Content }} Shown */
 
 /** @param {Shown} shown */
-async function panel({ job, chosen = inWords(job.filter), atEnd }) {
+async function panel({ job, chosen = lettersOf(job), atEnd }) {
   const { id, action, status, by, waitsFor, lastError, ended } = job;
   return h('div', { id: 'job-' + id, className: 'panel job' }, h('p', {}, h('strong', {}, `${nameOf(action)} (${chosen})`), by && ', by ' + by), !ended && progressOf(job),
     h('p', {}, h('a', { href: '#/jobs' }, 'Job ' + id), ` is ${plain(status)}: `, await resultOf(job), '.', waitsFor && ` It waits for: ${inPageWords(waitsFor)}.`),

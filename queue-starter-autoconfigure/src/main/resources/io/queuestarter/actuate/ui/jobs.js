@@ -3,8 +3,7 @@
 import { act, say } from './actions.js';
 import { get, send } from './api.js';
 import { h, link, quiet, show, table } from './dom.js';
-import { inWords } from './filter.js';
-import { nameOf, progressOf, resultOf } from './job.js';
+import { lettersOf, nameOf, progressOf, resultOf } from './job.js';
 import { missing } from './parts.js';
 import { inPageWords } from './problems.js';
 import { allows, statusOf } from './rights.js';
@@ -26,7 +25,7 @@ function control(job, label) {
 
 /** @param {Job} job */
 async function row(job) {
-  return [[nameOf(job.action) + ' ', h('a', { href: link('letters', job.queue) }, job.queue), h('p', {}, inWords(job.filter)), quiet('on ' + job.instance)], time(job.created),
+  return [[nameOf(job.action) + ' ', h('a', { href: link('letters', job.queue) }, job.queue), h('p', {}, lettersOf(job)), quiet('on ' + job.instance)], time(job.created),
     [plain(job.status), job.waitsFor && quiet('Waits for ' + inPageWords(job.waitsFor)), job.lastError && h('p', { className: 'bad' }, inPageWords(job.lastError))],
     progressOf(job), await resultOf(job), [job.by, job.reason].filter(Boolean).join(': '),
     !job.ended && allows(await statusOf('queuejobs', job.id)) && h('div', { className: 'buttons' }, control(job, job.status === 'PAUSED' ? 'Resume' : 'Pause'), control(job, 'Cancel'))];
