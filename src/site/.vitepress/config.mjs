@@ -5,6 +5,7 @@ import { slug } from 'github-slugger';
 import { defineConfig } from 'vitepress';
 import { adaptLinks, REPOSITORY } from './links.mjs';
 import { readParts } from './parts.mjs';
+import { framePictures } from './pictures.mjs';
 import { identifyRows, labelCells } from './rows.mjs';
 import { search } from './search.mjs';
 
@@ -24,7 +25,7 @@ export default defineConfig({
     anchor: { slugify: (heading) => slug(heading) },
     // Otherwise a text such as "{lane}" would become an attribute.
     attrs: { disable: true },
-    config: (markdown) => markdown.use(adaptLinks).use(identifyRows).use(labelCells)
+    config: (markdown) => markdown.use(adaptLinks).use(identifyRows).use(labelCells).use(framePictures)
   },
   // The pages lie outside this folder, so they would not find Vue.
   vite: { resolve: { alias: [{ find: /^vue(\/server-renderer)?$/, replacement: fileURLToPath(new URL('../node_modules/vue', import.meta.url)) + '$1' }] } },
