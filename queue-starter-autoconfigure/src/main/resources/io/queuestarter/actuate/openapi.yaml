@@ -1203,10 +1203,11 @@ components:
       description: "The chart data of a queue for the last hour, summed over all instances"
       x-java: LastHour
       type: object
-      required: [samples, catchUp, problem, starts]
+      required: [samples, trend, catchUp, problem, starts]
       properties:
         samples: { type: array, items: { $ref: '#/components/schemas/Sample' }, x-right: read, description: "One for every ten seconds in which all partitions were reported, the oldest first" }
-        catchUp: { type: [string, 'null'], format: duration, x-right: read, description: "Time until the backlog is gone at the rate of the last minute, or null if it does not shrink or is not fully known" }
+        trend: { $ref: '#/components/schemas/Trend', x-right: read, description: How the backlog develops }
+        catchUp: { type: [string, 'null'], format: duration, x-right: read, description: "Time until the backlog is gone at its present pace, or null if it is not known to shrink, or a part of it is paused or waits for a failing record" }
         problem: { type: [string, 'null'], x-right: read, description: "Why other instances may be missing, or null" }
         starts: { type: array, items: { $ref: '#/components/schemas/Start' }, x-right: read, description: "The starts of instances, the oldest first" }
     Sample:
@@ -1220,7 +1221,7 @@ components:
         failed: { type: number, x-right: read, description: Failed attempts per second that are retried }
         deadLettered: { type: number, x-right: read, description: Records dead-lettered per second }
         backlog: { type: integer, format: int64, x-right: read, description: Records that are due and not settled }
-        waitingSeconds: { type: number, x-right: read, description: Age of the oldest record that is due and waits for its start }
+        waitingSeconds: { type: number, x-right: read, description: Longest time for which a record has been due without running }
         share: { type: number, x-right: read, description: "Part of the source partitions that it covers, from 0 to 1" }
         starts: { type: array, items: { $ref: '#/components/schemas/Start' }, x-right: read, description: The starts of the instances for which this is one of the first samples }
     Start:
@@ -1236,6 +1237,11 @@ components:
       x-java: LimitReason
       type: string
       examples: [MAX_IN_FLIGHT, SLOW_START, THROUGHPUT, CONNECTION_POOL, TIMEOUTS, REFUSALS, HEAP]
+    Trend:
+      description: "How a backlog develops. It is UNKNOWN while the pace has just changed or varies too much, and GONE without a backlog"
+      x-java: Forecast.Trend
+      type: string
+      enum: [UNKNOWN, SHRINKING, NOT_SHRINKING, GONE]
     VerdictLevel:
       description: "How serious a verdict is, the worst first"
       x-java: Verdict.Level

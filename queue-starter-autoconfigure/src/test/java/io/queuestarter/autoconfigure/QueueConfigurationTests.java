@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.stream.Stream;
 
 import ch.qos.logback.classic.Level;
 import org.assertj.core.api.AbstractThrowableAssert;
@@ -36,6 +37,7 @@ import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings.Origin;
+import io.queuestarter.internal.spring.listener.definition.QueueChecks;
 import io.queuestarter.setting.QueueProperties;
 import io.queuestarter.testkit.KafkaBasics;
 import io.queuestarter.testkit.LogLines;
@@ -447,6 +449,27 @@ class QueueConfigurationTests {
 				.hasMessageContaining(expected));
 	}
 
+	@ParameterizedTest
+	@CsvSource({ "timeout=150s, , WARN", "timeout=150s, shutdown.drain-timeout=20s, INFO", "timeout=30s, , ",
+			"timeout=60s, shutdown.drain-timeout=20s, ", "lanes.named.test.timeout=150s, , WARN" })
+	void timeoutFarAboveTheDrainTimeoutIsNamed(String timeout, String drain, String level) {
+		String prefix = "kafka-queue.listeners.drained.";
+		try (LogLines log = LogLines.of(QueueChecks.class.getName(), Level.INFO)) {
+			this.runner.withBean(Drained.class)
+				.withPropertyValues(Stream.of("lanes.header=lane", "lanes.named.test.values=test", timeout, drain)
+					.filter(Objects::nonNull)
+					.map(prefix::concat)
+					.toArray(String[]::new))
+				.run((context) -> assertThat(context).hasNotFailed());
+
+			assertThat(log.textsFrom(Level.INFO)).filteredOn((line) -> line.contains("'drained' has a timeout"))
+				.hasSize((level != null) ? 1 : 0)
+				.allSatisfy((line) -> assertThat(line).startsWith(level)
+					.contains("timeout of 150s, but a shutdown.drain-timeout of " + ((drain != null) ? "20s" : "10s"),
+							"raise shutdown.drain-timeout"));
+		}
+	}
+
 	@Test
 	void edgesAreHonoured() {
 		this.billing
@@ -826,6 +849,14 @@ class QueueConfigurationTests {
 
 		@QueueListener(topics = "trips", groupId = "g", properties = "enable.auto.commit=true", autoStartup = "false")
 		void handle(String value) {
+		}
+
+	}
+
+	static class Drained {
+
+		@QueueListener(id = "drained", topics = "trips", groupId = "drained")
+		void handle(String trip) {
 		}
 
 	}

@@ -87,15 +87,16 @@ class ReportTests {
 	}
 
 	@Test
-	void recordThatHoldsItsPartitionIsShownAndBecomesAFinding() {
-		start(new Setup().with("timeout", "10m"));
+	void callThatExceedsItsTimeoutIsShownAndBecomesAFinding() {
+		start(new Setup().with("timeout", "6m"));
 
-		this.world.send(1, (trip, number) -> trip.hangs = true);
-		this.world.run(16_000);
-		assertThat(verdict()).startsWith("Offset 0 has held trips-0 for 1");
+		this.world.send(1, (trip, number) -> trip.millis = 3_600_000);
+		this.world.run(350_000);
+		assertThat(this.other.summary().verdict().level()).isEqualTo(Verdict.Level.GOOD);
 		assertThat(findings()).isEmpty();
 
-		this.world.run(300_000);
+		this.world.run(16_000);
+		assertThat(verdict()).isEqualTo("Offset 0 has held trips-0 for 6 min.");
 		assertThat(findings()).containsExactly(Finding.Kind.WATERMARK_STUCK);
 	}
 
@@ -182,14 +183,16 @@ class ReportTests {
 	void callsThatAllHangBlameNoRecord() {
 		start(new Setup());
 		this.world.hanging.add("a");
-		this.world.send(9, (trip, number) -> trip.partition = 0);
 
-		this.world.run(16_000);
+		this.world.send(1, (trip, number) -> trip.partition = 0);
+		this.world.run(10_000);
+		this.world.send(8, (trip, number) -> trip.partition = 0);
+		this.world.run(25_000);
+
 		assertThat(verdict()).startsWith("None of the latest records has succeeded on instance")
-			.endsWith("9 calls did not return yet.");
+			.endsWith("1 failed with TimeoutException, and 8 calls did not return yet.");
 		assertThat(this.other.summary().verdict().partition()).isNull();
-
-		for (int second = 0; second < 24; second++) {
+		for (int second = 0; second < 15; second++) {
 			this.world.run(1_000);
 			assertThat(verdict()).doesNotContain("has held");
 		}
@@ -201,8 +204,8 @@ class ReportTests {
 		start(new Setup().with("timeout", "10m"));
 		this.world.send(8, (trip, number) -> {
 			trip.partition = 0;
-			trip.hangs = number < 4;
-			trip.looksLikeOutage = number >= 4;
+			trip.hangs = number >= 4;
+			trip.looksLikeOutage = number < 4;
 		});
 		this.world.run(1_000);
 		this.world.send(1, (trip, number) -> trip.partition = 0);

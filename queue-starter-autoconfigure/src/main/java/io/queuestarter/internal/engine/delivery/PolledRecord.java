@@ -13,6 +13,7 @@ import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.headers.BeforeWaiting;
 import io.queuestarter.internal.engine.delivery.headers.HeaderHistory;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
+import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
 import io.queuestarter.internal.engine.outage.PartialOutage;
@@ -79,6 +80,9 @@ public abstract class PolledRecord {
 	/** Set before the first attempt starts. */
 	private long tenantStartNumber;
 
+	/** Volatile; set before the content is dropped. */
+	private volatile boolean hadSchedule;
+
 	/** Volatile; null once the record has ended, and while it is dropped. */
 	private volatile @Nullable ConsumerRecord<byte[], byte[]> record;
 
@@ -116,6 +120,7 @@ public abstract class PolledRecord {
 		if (content == null || !isWaitingWithoutAttempt()) {
 			return false;
 		}
+		this.hadSchedule = Schedule.hasHeader(content);
 		clear();
 		if (isWaitingWithoutAttempt()) {
 			return true;
@@ -123,6 +128,11 @@ public abstract class PolledRecord {
 		// An attempt has started meanwhile.
 		restore(content);
 		return false;
+	}
+
+	/** Whether its content was dropped, and had a schedule header. */
+	public boolean hadSchedule() {
+		return this.hadSchedule;
 	}
 
 	/** Removes the content in any state, and frees its bytes. */

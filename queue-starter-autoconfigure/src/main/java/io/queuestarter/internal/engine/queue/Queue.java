@@ -123,7 +123,7 @@ public final class Queue {
 		this.topics = new QueueTopics(settings, sources, sideTopics, neighbours, this.lanes, this.lifecycle::fail);
 		this.consumers = new Consumers(settings, this.lanes, this.topics, runtime, new Consumers.Links(group, this.time,
 				access, this.findings, this.lifecycle::isOutOfMemory, this::events));
-		this.figures = new QueueFigures(this.lanes, this.consumers, settings.properties().isOrderedByKey(), this.time);
+		this.figures = new QueueFigures(this.lanes, this.consumers, settings, this.time);
 		this.servedLanes = settings.lanes().served().isEmpty() ? List.of()
 				: IntStream.range(0, this.lanes.engines().size())
 					.mapToObj((index) -> new QueueLane(this.consumers, this.lanes.engines().get(index), index))

@@ -17,13 +17,16 @@ import io.queuestarter.internal.engine.consumer.snapshot.BacklogFigures;
 import io.queuestarter.internal.engine.consumer.snapshot.KeyFigures;
 import io.queuestarter.internal.engine.consumer.snapshot.KeyQuestion;
 import io.queuestarter.internal.engine.consumer.snapshot.KeyWatch;
+import io.queuestarter.internal.engine.consumer.snapshot.LongestWait;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.internal.engine.delivery.RecordAge;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
 import io.queuestarter.internal.engine.outage.CircuitState;
 import io.queuestarter.internal.engine.outage.FailedInARow;
+import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.internal.engine.settle.StuckHandlers;
 
 /**
@@ -44,11 +47,14 @@ public final class QueueFigures {
 
 	private final TimeSource time;
 
+	private final RecordAge age;
+
 	/** Null unless the ordering is by key. */
 	private final @Nullable KeyWatch keys;
 
-	QueueFigures(QueueLanes lanes, Consumers consumers, boolean isByKey, TimeSource time) {
-		this.keys = isByKey ? new KeyWatch(time) : null;
+	QueueFigures(QueueLanes lanes, Consumers consumers, QueueSettings settings, TimeSource time) {
+		this.keys = settings.properties().isOrderedByKey() ? new KeyWatch(time) : null;
+		this.age = new RecordAge(settings.properties().delay(), settings.followsSchedules(), time);
 		this.lanes = lanes;
 		this.consumers = consumers;
 		this.time = time;
@@ -103,10 +109,20 @@ public final class QueueFigures {
 
 	/**
 	 * The progress of {@code fresh-first} on this instance: the old records that are read
-	 * beside the new records.
+	 * beside the new records. Without old records, all count as new.
 	 */
 	public BacklogFigures freshFirst() {
-		return BacklogFigures.of(this.consumers.partitions(), this.time.now());
+		BacklogFigures figures = BacklogFigures.of(this.consumers.partitions(), this.time.now());
+		return (figures.backlog() > 0) ? figures
+				: new BacklogFigures(0, figures.secondsLeft(), longestWait().toMillis() / 1000.0);
+	}
+
+	/**
+	 * The longest time for which a record has been due without running, wherever it
+	 * waits. It is slow, because it visits each polled record.
+	 */
+	public Duration longestWait() {
+		return LongestWait.of(this.consumers.records(), this.consumers.partitions(), this.age);
 	}
 
 	/** Whether all lanes are in an outage pause. */

@@ -100,8 +100,9 @@ public enum QueueMeter {
 	HEAD_AGE("head.age", Kind.GAUGE, "seconds", (queue) -> queue.figures().headAge().toMillis() / 1000.0),
 
 	/**
-	 * Longest time for which a running or failing record has held a committed offset.
-	 * Pauses, outages, requested delays and backlogs do not count.
+	 * Longest time for which a failing record has held a committed offset. Pauses,
+	 * outages, requested delays, backlogs and first calls within their timeout do not
+	 * count.
 	 */
 	STUCK("stuck", Kind.GAUGE, "seconds",
 			(queue) -> max((view) -> (double) view.stuckFor(queue.time().now()).toSeconds()).applyAsDouble(queue)),
@@ -127,7 +128,8 @@ public enum QueueMeter {
 
 	/**
 	 * With <a href="recipes/fresh-first.md">{@code fresh-first}</a>, the age of the
-	 * oldest waiting record among the new ones. Without it, all records count as new.
+	 * oldest waiting record among the new ones. While it has no old records, and without
+	 * it, this is the longest wait of any record that is due.
 	 */
 	FRESH_AGE("fresh.age", Kind.GAUGE, "seconds", (queue) -> queue.figures().freshFirst().ageSeconds()),
 
@@ -138,7 +140,7 @@ public enum QueueMeter {
 
 	/**
 	 * Time to finish the old records of {@code fresh-first} at the speed of the last ten
-	 * seconds; {@code NaN} if there is no estimate.
+	 * seconds; {@code NaN} while that speed is zero or changes.
 	 */
 	FRESH_CATCH_UP("fresh.catch.up", Kind.GAUGE, "seconds",
 			(queue) -> Objects.requireNonNullElse(queue.figures().freshFirst().secondsLeft(), Double.NaN)),

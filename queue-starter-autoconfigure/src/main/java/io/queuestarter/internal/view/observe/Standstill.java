@@ -17,7 +17,8 @@ import io.queuestarter.internal.engine.queue.Queue;
  *
  * @param failed number of records that have failed
  * @param outages how many of them have met an outage or a timeout
- * @param hanging number of first attempts that have been running for seconds
+ * @param hanging number of first attempts that have been running for seconds; 0
+ * without an outage or timeout, because nothing then suggests that they are not just slow
  * @param cause describes the last exception, or {@code null} if none has failed
  */
 public record Standstill(int failed, int outages, int hanging, @Nullable String cause) {
@@ -34,15 +35,14 @@ public record Standstill(int failed, int outages, int hanging, @Nullable String 
 	/** Looks at a queue in which no record has succeeded for the given time. */
 	static Standstill of(Queue queue, Duration withoutSuccess) {
 		boolean standsStill = withoutSuccess.compareTo(MIN_AGE) >= 0;
-		int hanging = standsStill ? countHanging(queue) : 0;
 		return queue.figures()
 			.failedInARow()
 			.stream()
 			.filter((row) -> standsStill || row.age().compareTo(MIN_AGE) >= 0)
 			.max(Comparator.comparingInt(FailedInARow::outages).thenComparingInt(FailedInARow::records))
-			.map((row) -> new Standstill(row.records(), showsOutage(row) ? row.outages() : 0, hanging,
-					Errors.describe(row.lastError())))
-			.orElseGet(() -> new Standstill(0, 0, hanging, null));
+			.map((row) -> new Standstill(row.records(), showsOutage(row) ? row.outages() : 0,
+					(standsStill && row.outages() > 0) ? countHanging(queue) : 0, Errors.describe(row.lastError())))
+			.orElse(NONE);
 	}
 
 	/** A busy service has answered, and asked for a delay. */

@@ -47,6 +47,7 @@ import io.queuestarter.internal.view.report.status.Report;
 import io.queuestarter.internal.view.report.status.Status;
 import io.queuestarter.internal.view.report.transport.ReceivedReports;
 import io.queuestarter.internal.view.report.transport.ReportKey.Kind;
+import io.queuestarter.internal.view.report.verdict.Forecast;
 import io.queuestarter.internal.view.report.verdict.Group;
 import io.queuestarter.internal.view.report.verdict.LastHour;
 
@@ -301,8 +302,9 @@ public final class Reports implements AutoCloseable {
 	public LastHour history(Queue queue) {
 		String problem = read(List.of(queue), Kind.SAMPLE).get(queue);
 		ReceivedReports receivedReports = reporter(queue).receivedReports();
-		boolean isHeld = queue.settings().properties().isOrdered() && of(queue).isHeldByFailure();
-		return LastHour.of(receivedReports.history(receivedReports.reports().isEmpty()), problem, isHeld);
+		Forecast.Present present = Forecast.Present.of(of(queue), reporter(queue).unchangedSince(),
+				queue.time().brokerNow());
+		return LastHour.of(receivedReports.history(receivedReports.reports().isEmpty()), problem, present);
 	}
 
 	/**

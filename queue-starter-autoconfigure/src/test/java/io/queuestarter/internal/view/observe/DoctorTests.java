@@ -108,7 +108,7 @@ class DoctorTests {
 				new PartitionView.Commit(12, 0, false, failingSince, 0), 17, unmovedSince, 30,
 				new LogBounds(0, 30, -1, retention, -1), 100, 13, 0, 13, List.of(13),
 				new OpenRecord(record, "default", Duration.ofSeconds(1), "IN_FLIGHT", null, null, 2, "IOException",
-						null, null, List::of, null, false, false, false),
+						null, null, List::of, null, false, false, false, false),
 				null, null, false, Instant.EPOCH, Backlog.NONE, 0, DeferredView.NONE);
 		List<Finding> findings = new ArrayList<>();
 		PartitionCheck.examine(view, false, SETTINGS, NOW, findings);
@@ -128,6 +128,8 @@ class DoctorTests {
 					new byte[0]));
 			trial.prepare((context) -> context.registerBean(MeterRegistry.class, () -> new SimpleMeterRegistry()));
 			QueueApp app = trial.start("kafka-queue.doctor.interval=100ms", "kafka-queue.doctor.watermark-stuck=200ms",
+					// Only a call beyond its timeout is stuck.
+					"kafka-queue.defaults.timeout=500ms", "kafka-queue.defaults.retry.max-attempts=1000",
 					"spring.jmx.enabled=true", "management.endpoints.jmx.exposure.include=queues");
 			MeterRegistry meters = app.bean(MeterRegistry.class);
 
@@ -226,7 +228,9 @@ class DoctorTests {
 				hold.await();
 				return true;
 			});
-			QueueApp app = trial.start("kafka-queue.doctor.interval=100ms", "kafka-queue.doctor.watermark-stuck=2s");
+			QueueApp app = trial.start("kafka-queue.doctor.interval=100ms", "kafka-queue.doctor.watermark-stuck=2s",
+					// Only a call beyond its timeout is stuck.
+					"kafka-queue.defaults.timeout=500ms", "kafka-queue.defaults.retry.max-attempts=1000");
 			Trial.awaitPartitions(app, 2);
 			QueueApp.eventually()
 				.until(() -> Trial.queue(app).partitions().stream().allMatch((view) -> view.end() == 0));

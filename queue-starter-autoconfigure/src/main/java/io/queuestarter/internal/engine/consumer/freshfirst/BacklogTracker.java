@@ -2,8 +2,10 @@ package io.queuestarter.internal.engine.consumer.freshfirst;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
@@ -41,8 +43,13 @@ final class BacklogTracker {
 	/** Used share of the retention below which new records go first again. */
 	private static final double SAFE_SHARE = 0.4;
 
-	/** Time in which older samples of the throughput lose most of their weight. */
-	private static final double DECAY_SECONDS = 10;
+	/** Time over which the throughput is measured. */
+	private static final long PACE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+	private static final long READING_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+	/** They cover at least two seconds. */
+	private static final int MIN_READINGS = 11;
 
 	private final OwnedPartition partition;
 
@@ -59,13 +66,11 @@ final class BacklogTracker {
 
 	private long remaining;
 
-	private long sampledNanos;
+	/** Number of old records that have finished. */
+	private long finished;
 
-	/** Number of finished old records, in which earlier samples count less. */
-	private double finished;
-
-	/** The time that these records took, weighted in the same way. */
-	private double seconds;
+	/** That number in the last ten seconds; empty while there is nothing to measure. */
+	private final List<Reading> readings = new ArrayList<>();
 
 	BacklogTracker(OwnedPartition partition) {
 		this.partition = partition;
@@ -143,11 +148,25 @@ final class BacklogTracker {
 	private void sampleThroughput(long nowNanos) {
 		long before = this.remaining;
 		this.remaining = countRemaining();
-		double elapsedSeconds = (nowNanos - this.sampledNanos) / 1e9;
-		double weight = (before > 0) ? Math.exp(-elapsedSeconds / DECAY_SECONDS) : 0;
-		this.finished = (before > 0) ? this.finished * weight + Math.max(0, before - this.remaining) : 0;
-		this.seconds = (before > 0) ? this.seconds * weight + elapsedSeconds : 0;
-		this.sampledNanos = nowNanos;
+		this.finished += Math.max(0, before - this.remaining);
+		this.readings.removeIf((reading) -> nowNanos - reading.nanos() > PACE_NANOS);
+		// A finished backlog counts for ten more seconds, because the backlogs of other
+		// partitions take over its slots.
+		if (this.remaining == 0 && (this.readings.isEmpty() || this.readings.getFirst().finished() == this.finished)) {
+			this.readings.clear();
+		}
+		else if (this.readings.isEmpty() || nowNanos - this.readings.getLast().nanos() >= READING_NANOS) {
+			this.readings.add(new Reading(nowNanos, this.finished));
+		}
+	}
+
+	private Backlog.Pace pace() {
+		if (this.readings.size() < MIN_READINGS) {
+			return Backlog.Pace.NONE;
+		}
+		Reading middle = this.readings.get(this.readings.size() / 2);
+		return new Backlog.Pace(middle.perSecondSince(this.readings.getFirst()),
+				this.readings.getLast().perSecondSince(middle));
 	}
 
 	private long countRemaining() {
@@ -169,9 +188,16 @@ final class BacklogTracker {
 	}
 
 	Backlog view() {
-		return new Backlog(countRemaining(), this.partition.ranges().unread(),
-				(this.seconds >= 1) ? this.finished / this.seconds : 0, withParked(this.partition, newSince()),
-				this.threatenedSince);
+		return new Backlog(countRemaining(), this.partition.ranges().unread(), pace(),
+				withParked(this.partition, newSince()), this.threatenedSince);
+	}
+
+	private record Reading(long nanos, long finished) {
+
+		double perSecondSince(Reading earlier) {
+			return (this.finished - earlier.finished) * 1e9 / (this.nanos - earlier.nanos);
+		}
+
 	}
 
 	/**

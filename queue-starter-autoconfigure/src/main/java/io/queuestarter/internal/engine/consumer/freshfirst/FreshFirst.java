@@ -256,7 +256,8 @@ public final class FreshFirst {
 	public Backlog view(OwnedPartition partition, @Nullable Instant waitsSince) {
 		BacklogTracker tracker = this.trackers.get(partition);
 		if (tracker == null && !partition.ranges().isSplit()) {
-			return new Backlog(0, OffsetRanges.EMPTY, 0, BacklogTracker.withParked(partition, waitsSince), null);
+			return new Backlog(0, OffsetRanges.EMPTY, Backlog.Pace.NONE,
+					BacklogTracker.withParked(partition, waitsSince), null);
 		}
 		return ((tracker != null) ? tracker : new BacklogTracker(partition)).view();
 	}

@@ -13,7 +13,7 @@ import io.queuestarter.internal.engine.consumer.freshfirst.Backlog;
  *
  * @param backlog number of old records that are read beside new records
  * @param secondsLeft time until they are finished at their recent throughput, or {@code
- * null} if that is unknown
+ * null} while that is unknown or changes
  * @param ageSeconds time for which the oldest waiting new record has waited
  */
 public record BacklogFigures(long backlog, @Nullable Double secondsLeft, double ageSeconds) {
@@ -27,15 +27,16 @@ public record BacklogFigures(long backlog, @Nullable Double secondsLeft, double 
 	 */
 	public static BacklogFigures of(List<PartitionView> views, Instant now) {
 		long records = 0;
-		double perSecond = 0;
+		Backlog.Pace pace = Backlog.Pace.NONE;
 		Instant oldest = now;
 		for (PartitionView view : views) {
 			Backlog partitionBacklog = view.old();
 			records += partitionBacklog.records();
-			perSecond += partitionBacklog.perSecond();
+			pace = pace.plus(partitionBacklog.pace());
 			oldest = (partitionBacklog.newSince() != null && partitionBacklog.newSince().isBefore(oldest))
 					? partitionBacklog.newSince() : oldest;
 		}
+		double perSecond = pace.steady();
 		Double left = (perSecond > 0) ? Double.valueOf(Math.ceil(records / perSecond)) : null;
 		return new BacklogFigures(records, (records > 0) ? left : NONE.secondsLeft,
 				Duration.between(oldest, now).toMillis() / 1000.0);

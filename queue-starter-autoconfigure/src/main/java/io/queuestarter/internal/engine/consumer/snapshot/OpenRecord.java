@@ -20,6 +20,7 @@ import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.ErrorMessage;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.headers.RetryState;
 import io.queuestarter.internal.engine.dispatch.Obstacle;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
 import io.queuestarter.internal.engine.outage.Circuit;
@@ -44,11 +45,13 @@ import io.queuestarter.internal.engine.outage.Circuit;
  * @param isDeferred whether it belongs to the backlog of a deferred key
  * @param waitsWithTenant whether it waits as all records of its tenant do, which may last
  * for days while other tenants run
+ * @param isInHealthyCall whether it has not failed, and its call is within its timeout
  */
 public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Duration age, String state,
 		@Nullable WaitReason waitsFor, @Nullable Duration running, int attempt, @Nullable String error,
 		@Nullable String decision, @Nullable Instant nextAttempt, Supplier<List<String>> stack,
-		@Nullable ErrorMessage message, boolean isFollower, boolean isDeferred, boolean waitsWithTenant) {
+		@Nullable ErrorMessage message, boolean isFollower, boolean isDeferred, boolean waitsWithTenant,
+		boolean isInHealthyCall) {
 
 	/** Tells a dropped record from one without key and value, whose size is -1. */
 	private static final int DROPPED = -2;
@@ -84,7 +87,22 @@ public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Dur
 				(attempt != null) ? () -> attempt.stack().stream().map(StackTraceElement::toString).toList() : List::of,
 				delivery.lastMessage(), isFollower(delivery),
 				delivery.isInBacklog() && delivery.range().backlogs() instanceof DeferredKeys,
-				waitsWithTenant(delivery));
+				waitsWithTenant(delivery), isInHealthyCall(delivery, record));
+	}
+
+	/**
+	 * Only the application knows how long its calls may take, and it says so by their
+	 * timeout. The former owner of a partition watches the timeout of the calls that it
+	 * has kept. Asking for a delay is no failure.
+	 */
+	private static boolean isInHealthyCall(Delivery delivery, ConsumerRecord<byte[], byte[]> record) {
+		Attempt attempt = delivery.attempt();
+		boolean runs = delivery.isParkedFor(WaitReason.HANDOVER)
+				|| (attempt != null && attempt.remaining().isPositive() && (delivery.isOpen(attempt)
+						|| (delivery.awaitsResult() && !attempt.awaitsAcknowledgment())));
+		RetryState stored = runs ? delivery.range().role().retryState(record) : null;
+		return runs && (stored == null || !stored.isCounted()) && (delivery.waitedFor(WaitReason.RETRY_AFTER)
+				|| (!delivery.hasFailed() && delivery.lastFailedNanos() == null));
 	}
 
 	/** A failing record is a fault even if the next attempt waits for the rate. */

@@ -8,17 +8,20 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.TimeSource;
+import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
 import io.queuestarter.internal.engine.consumer.intake.RangeReader;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
@@ -49,7 +52,12 @@ public final class OpenRecords {
 
 	private final TimeSource time;
 
-	OpenRecords(RangeReader reader, TimeSource time) {
+	/** The records that were next to enter a ledger when this object was created. */
+	private final List<ConsumerRecord<byte[], byte[]>> pending;
+
+	OpenRecords(OwnedPartition partition, TimeSource time) {
+		RangeReader reader = partition.reader();
+		this.pending = partition.readers().stream().flatMap((each) -> Stream.ofNullable(each.nextPending())).toList();
 		this.last = reader.range();
 		this.ranges = this.last.ranges();
 		this.unread = this.ranges.unread();
@@ -59,6 +67,14 @@ public final class OpenRecords {
 
 	public TopicPartition partition() {
 		return this.last.partition();
+	}
+
+	TopicRole role() {
+		return this.last.role();
+	}
+
+	List<ConsumerRecord<byte[], byte[]>> pending() {
+		return this.pending;
 	}
 
 	/** Short id of the topic from which the records were polled, or empty if unknown. */

@@ -123,8 +123,8 @@ public record PartitionView(TopicPartition partition, boolean scheduled, int sch
 	}
 
 	/**
-	 * Time for which a fault holds the watermark. A pause, an outage, a requested delay
-	 * and a backlog are no such faults.
+	 * Time for which a fault holds the watermark. A pause, an outage, a requested delay,
+	 * a backlog and a call within its timeout are no such faults.
 	 */
 	public Duration stuckFor(Instant now) {
 		Instant since = this.excused.isAfter(this.unmovedSince) ? this.excused : this.unmovedSince;

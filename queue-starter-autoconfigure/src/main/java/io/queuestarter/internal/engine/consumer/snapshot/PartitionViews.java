@@ -30,6 +30,7 @@ import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
 import io.queuestarter.internal.engine.consumer.intake.RangeReader;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView.Commit;
 import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
@@ -88,6 +89,9 @@ public final class PartitionViews implements PollStep {
 	 */
 	private final Map<OwnedPartition, Instant> lastWithoutFault = new WeakHashMap<>();
 
+	/** Consumer thread only; when each watermark last waited for a healthy call. */
+	private final Map<OwnedPartition, Instant> lastRunning = new WeakHashMap<>();
+
 	public PartitionViews(Consumer<?, ?> consumer, Intake intake, Committer committer, FreshFirst freshFirst,
 			ConsumerHost queue, TimeSource time) {
 		this.consumer = consumer;
@@ -130,7 +134,7 @@ public final class PartitionViews implements PollStep {
 		this.takenNanos = this.time.nanoTime();
 		this.records = this.intake.partitions()
 			.stream()
-			.map((partition) -> new OpenRecords(partition.reader(), this.time))
+			.map((partition) -> new OpenRecords(partition, this.time))
 			.toList();
 		this.latest = this.intake.partitions().stream().sorted(ORDER).map(this::view).toList();
 	}
@@ -153,8 +157,9 @@ public final class PartitionViews implements PollStep {
 		boolean readsOldestRange = partition.gapReader() == null || partition.gapReader().range() == ranges.first();
 		// While another gap is read, the oldest gap is not fetched. That counts as a
 		// fetch limit, which is no fault.
-		if (!StallReason.of(head, isFetchLimited || !readsOldestRange, isPaused).isFault()) {
-			this.lastWithoutFault.put(partition, this.time.now());
+		StallReason stall = StallReason.of(head, isFetchLimited || !readsOldestRange, isPaused);
+		if (!stall.isFault()) {
+			((stall == StallReason.RUNNING) ? this.lastRunning : this.lastWithoutFault).put(partition, this.time.now());
 		}
 		Instant waitsSince = (isPaused || !reader.usesQueueBuffer()) ? null
 				: waitsSince(partition, isBehind && delay == 0);
@@ -164,9 +169,21 @@ public final class PartitionViews implements PollStep {
 				(int) Math.min(ranges.sum((range) -> range.window().size()), Integer.MAX_VALUE), tracked,
 				(int) ranges.sum((range) -> range.ledger().settled()), (int) ranges.sum(PartitionRange::outstanding),
 				outstandingByLane(ranges), head, waitsSince, delayedUntil(reader, delay), isPaused,
-				this.lastWithoutFault.getOrDefault(partition, Instant.EPOCH),
+				excused(partition, head),
 				this.freshFirst.view(partition, waitsSince), reader.ledger().restoredAhead(log.start(), log.end()),
 				DeferredView.of(ranges.last()));
+	}
+
+	/**
+	 * The time from which a watermark counts as stuck. The time of a call counts once the
+	 * call has failed, unless its record is about to leave the partition.
+	 */
+	private Instant excused(OwnedPartition partition, @Nullable OpenRecord head) {
+		Instant waited = this.lastWithoutFault.getOrDefault(partition, Instant.EPOCH);
+		Instant ran = this.lastRunning.getOrDefault(partition, Instant.EPOCH);
+		boolean staysFailed = head != null && head.error() != null && !head.isInHealthyCall()
+				&& head.waitsFor() != WaitReason.DEAD_LETTER && head.waitsFor() != WaitReason.MOVE;
+		return (staysFailed || waited.isAfter(ran)) ? waited : ran;
 	}
 
 	private boolean isPaused(OwnedPartition partition) {

@@ -31,7 +31,10 @@ public enum StallReason {
 	/** The first record waits for its turn, and has not failed. */
 	BACKLOG,
 
-	/** The first record runs, has failed, or cannot run here. */
+	/** The first record has not failed, and its call is within its timeout. */
+	RUNNING,
+
+	/** The first record has failed, or cannot run here. */
 	RECORD,
 
 	/** No record is in memory, because a limit pauses fetching. */
@@ -49,6 +52,9 @@ public enum StallReason {
 	static StallReason of(@Nullable OpenRecord head, boolean isLimited, boolean isPaused) {
 		if (head == null) {
 			return isPaused ? PAUSE : isLimited ? FETCH_LIMIT : FETCH;
+		}
+		if (head.isInHealthyCall()) {
+			return RUNNING;
 		}
 		WaitReason reason = head.waitsFor();
 		if (head.waitsWithTenant() && reason != WaitReason.PAUSE) {
@@ -74,7 +80,7 @@ public enum StallReason {
 
 	/** Whether the stall may last for any time without causing a finding. */
 	public boolean isIntended() {
-		return this == PAUSE || this == DELAY;
+		return this == PAUSE || this == DELAY || this == RUNNING;
 	}
 
 }

@@ -143,6 +143,7 @@ public final class QueueChecks {
 	public void checkConsumer(QueueSettings settings) {
 		refuseAutoCommit();
 		refuseLongDrain(settings);
+		ShortDrainWarning.log(settings);
 		refuseConcurrency();
 		if (settings.adopted() == null
 				&& "latest".equals(String.valueOf(this.consumer.get(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG)).trim())) {

@@ -26,7 +26,6 @@ import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.control.commands.Commands;
 import io.queuestarter.internal.control.jobs.model.JobView;
-import io.queuestarter.internal.engine.consumer.snapshot.BacklogFigures;
 import io.queuestarter.internal.engine.consumer.snapshot.KeyFigures;
 import io.queuestarter.internal.engine.consumer.snapshot.KeyQuestion;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
@@ -148,6 +147,11 @@ public final class Reporter {
 
 	public OutcomeCounts latestOutcomes() {
 		return this.outcomes.recent().counts();
+	}
+
+	/** See {@link Sampler#unchangedSince}. */
+	public Instant unchangedSince() {
+		return this.sampler.unchangedSince(this.queue.time().brokerNow());
 	}
 
 	public ReceivedReports receivedReports() {
@@ -393,8 +397,7 @@ public final class Reporter {
 					.mapToLong(due)
 					.sum(),
 				views.stream().mapToLong(PartitionView::early).sum(), this.queue.figures().inFlight(),
-				this.queue.figures().limit(), this.sampler.perSecond(),
-				BacklogFigures.of(views, this.queue.time().now()));
+				this.queue.figures().limit(), this.sampler.perSecond(), this.queue.figures().freshFirst());
 	}
 
 	private List<String> errors() {

@@ -38,6 +38,12 @@ public record RecordDetail(long offset, String lane, String age, String state, @
 				open.waitsFor(), open.decision(), open.isFollower(), open.isDeferred());
 	}
 
+	/** Whether its last attempt has failed, and was not its first. */
+	public boolean hasFailedAgain() {
+		boolean isInAttempt = this.waitsFor == null || this.waitsFor == WaitReason.CONNECTION;
+		return this.error != null && this.attempt > (isInAttempt ? 2 : 1);
+	}
+
 	/**
 	 * Whether it waits for the first record of a deferred key, and so takes no command.
 	 */

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param failed failed attempts per second that are retried
  * @param deadLettered records dead-lettered per second
  * @param backlog records that are due and not settled
- * @param waitingSeconds age of the oldest record that is due and waits for its start
+ * @param waitingSeconds longest time for which a record has been due without running
  * @param share part of the source partitions that it covers, from 0 to 1
  * @param starts the starts of the instances for which this is one of the first samples
  */

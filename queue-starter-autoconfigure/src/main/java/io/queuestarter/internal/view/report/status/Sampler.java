@@ -3,17 +3,12 @@ package io.queuestarter.internal.view.report.status;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Objects;
-import java.util.concurrent.atomic.LongAccumulator;
+import java.util.concurrent.atomic.AtomicReference;
 
-import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
-import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.internal.engine.delivery.WaitReason;
-import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.outage.CircuitState;
 import io.queuestarter.internal.engine.queue.Queue;
 
@@ -21,11 +16,14 @@ import io.queuestarter.internal.engine.queue.Queue;
  * Takes a {@link Sample} of one queue on this instance every ten seconds, for the charts.
  * The rates come from the growth of the queue's counters since the previous sample. The
  * steps are aligned to the brokers' clock, so that the samples of all instances can be
- * added. <em>For one thread</em>, except {@link #perSecond()}.
+ * added. <em>For one thread</em>, except {@link #perSecond()} and
+ * {@link #unchangedSince}.
  */
 public final class Sampler {
 
 	private final Queue queue;
+
+	private final AtomicReference<Change> change = new AtomicReference<>(new Change(List.of(), Instant.EPOCH));
 
 	private Counts last;
 
@@ -51,6 +49,7 @@ public final class Sampler {
 	 * null.
 	 */
 	public @Nullable Sample sampleIfDue(Instant now) {
+		unchangedSince(now);
 		Counts before = this.last;
 		long step = now.getEpochSecond() / Sample.STEP.toSeconds();
 		double seconds = Duration.between(before.time(), now).toMillis() / 1000.0;
@@ -71,46 +70,43 @@ public final class Sampler {
 						(counts.failed() - before.failed()) / seconds,
 						(counts.deadLettered() - before.deadLettered()) / seconds,
 						views.stream().mapToLong((view) -> view.unfinished() - view.early()).sum(),
-						waitingSeconds(views, now), this.queue.consumers().share(), List.of());
+						this.queue.figures().longestWait().toMillis() / 1000.0, this.queue.consumers().share(),
+						List.of());
 	}
 
 	/**
-	 * The age of the oldest record that is due and waits for its start, including records
-	 * that wait for their key or for a pause to end.
+	 * The time at which this instance last noticed a change that alters the queue's pace:
+	 * of its state, partitions, pauses, limits or outages. Earlier samples say nothing
+	 * about the present pace.
 	 */
-	private double waitingSeconds(List<PartitionView> views, Instant now) {
-		LongAccumulator oldest = new LongAccumulator(Math::min, now.toEpochMilli());
-		views.stream()
-			.map(PartitionView::waitsSince)
-			.filter(Objects::nonNull)
-			.forEach((since) -> oldest.accumulate(since.toEpochMilli()));
-		// Each record is visited only if one may wait for its key or for a pause.
-		if (this.queue.settings().properties().isOrdered() || !QueueControl.of(this.queue).commands().pauses().isEmpty()
-				|| !this.queue.pausesAndLimits().container().targets().isEmpty()
-				|| this.queue.figures().circuitStates().stream().anyMatch(CircuitState::paused)) {
-			this.queue.records().forEach((records) -> records.forEach((delivery) -> {
-				// Asking for the reason takes a lock.
-				WaitReason reason = (delivery.timestamp() > 0 && delivery.timestamp() < oldest.get())
-						? delivery.waitsFor() : null;
-				if (reason == WaitReason.OUTAGE || reason == WaitReason.PAUSE || reason == WaitReason.KEY
-						|| reason == WaitReason.CALL) {
-					oldest.accumulate(dueMillis(delivery));
-				}
-			}));
+	public Instant unchangedSince(Instant now) {
+		List<Object> conditions = List.of(this.queue.state(),
+				this.queue.partitions()
+					.stream()
+					.map(PartitionView::partition)
+					.filter((partition) -> this.queue.topics().consumes(partition.topic()))
+					.toList(),
+				QueueControl.of(this.queue).commands().followed(), this.queue.pausesAndLimits().container().targets(),
+				this.queue.figures()
+					.circuitStates()
+					.stream()
+					.filter(CircuitState::paused)
+					.map(CircuitState::name)
+					.toList());
+		Change latest = this.change.get();
+		if (latest.conditions().equals(conditions)) {
+			return latest.time();
 		}
-		return (now.toEpochMilli() - oldest.get()) / 1000.0;
-	}
-
-	private long dueMillis(Delivery delivery) {
-		ConsumerRecord<byte[], byte[]> record = delivery.record();
-		long scheduled = (record != null && this.queue.settings().followsSchedules())
-				? Schedule.dueMillis(record, this.queue.time()) : 0;
-		return Math.max(scheduled, delivery.timestamp() + delivery.range().role().delay().toMillis());
+		this.change.set(new Change(conditions, now));
+		return now;
 	}
 
 	private Counts count(Instant now) {
 		return new Counts(now, this.queue.outcomes().acknowledgedCount(), this.queue.outcomes().retriedCount(),
 				this.queue.copyWriter().counts().published());
+	}
+
+	private record Change(List<Object> conditions, Instant time) {
 	}
 
 	private record Counts(Instant time, long processed, long failed, long deadLettered) {

@@ -22,6 +22,7 @@ import io.queuestarter.internal.view.report.status.KeyStatus;
 import io.queuestarter.internal.view.report.status.Keys;
 import io.queuestarter.internal.view.report.status.PartitionStatus;
 import io.queuestarter.internal.view.report.status.Report;
+import io.queuestarter.internal.view.report.status.Status;
 
 /**
  * One queue across its consumer group: the latest status report of each instance.
@@ -85,14 +86,25 @@ public record Group(List<Report> reports, @Nullable String problem) {
 	}
 
 	/**
-	 * Whether records have waited for ten seconds for an earlier one that fails or hangs.
+	 * Whether a part of the backlog stays, however fast the rest shrinks: it waits for the
+	 * end of a pause or outage, or for an earlier record that keeps failing.
 	 */
-	public boolean isHeldByFailure() {
-		return keys().stream().anyMatch(OwnedKey::hasFailedLong) || fresh().stream()
-			.anyMatch((report) -> report.status().waiting().containsKey(WaitReason.KEY) && report.status()
-				.partitions()
-				.stream()
-				.anyMatch((partition) -> partition.stuck().compareTo(Verdict.SLOW) >= 0));
+	boolean holdsRecords() {
+		return keys().stream().anyMatch(OwnedKey::keepsFailing)
+				|| fresh().stream().map(Report::status).anyMatch(Group::holdsRecords);
+	}
+
+	private static boolean holdsRecords(Status status) {
+		Set<WaitReason> waits = status.waiting().keySet();
+		return waits.contains(WaitReason.PAUSE) || waits.contains(WaitReason.OUTAGE) || status.partitions()
+			.stream()
+			.anyMatch((partition) -> (partition.isPaused() && partition.unfinished() > partition.scheduled())
+					|| (waits.contains(WaitReason.KEY) && partition.stuck().compareTo(Verdict.SLOW) >= 0));
+	}
+
+	/** The sums over the instances that still report. */
+	Status.Load load() {
+		return fresh().stream().map((report) -> report.status().load()).reduce(Status.Load.NONE, Status.Load::plus);
 	}
 
 	/** Names of all source partitions, reported or not, in order. */
@@ -173,9 +185,10 @@ public record Group(List<Report> reports, @Nullable String problem) {
 			return (reported != null) ? reported.plus(this.report.age()) : null;
 		}
 
-		boolean hasFailedLong() {
+		/** Whether it has failed twice, or for ten seconds. */
+		boolean keepsFailing() {
 			Duration time = this.status.failingFor();
-			return time != null && time.compareTo(Verdict.SLOW) >= 0;
+			return time != null && (time.compareTo(Verdict.SLOW) >= 0 || this.status.first().hasFailedAgain());
 		}
 
 	}

@@ -37,9 +37,7 @@ public record GroupSummary(Verdict verdict, int instances, boolean complete, Str
 		List<String> namedTopics = (queue.topics().hasPattern() || queue.settings().readsLetters()) ? List.of()
 				: queue.topics().subscription();
 		List<Report> fresh = group.fresh();
-		Status.Load load = fresh.stream()
-			.map((report) -> report.status().load())
-			.reduce(Status.Load.NONE, Status.Load::plus);
+		Status.Load load = group.load();
 		Long deadLetters = fresh.stream()
 			.filter((report) -> report.status().deadLetters() != null)
 			.min(Comparator.comparing((Report report) -> report.age().plus(report.status().deadLettersAge())))
@@ -49,7 +47,7 @@ public record GroupSummary(Verdict verdict, int instances, boolean complete, Str
 				|| fresh.stream().anyMatch((report) -> !report.status().rates().isEmpty());
 		return new GroupSummary(
 				Verdict.of(group, load, QueueControl.of(queue).commands().pauses(), tenants, deadLetters, namedTopics,
-						hasRate),
+						hasRate, queue.settings().properties().isOrdered()),
 				fresh.size(), group.isComplete(),
 				Collections.max(fresh, Comparator.comparing(Report::age)).age().toString(), load, deadLetters,
 				group.problem());

@@ -40,14 +40,16 @@ public record KeyVerdict(Group group, Contents contents) {
 			.findAny();
 		Optional<Group.OwnedKey> failing = atHead.filter((key) -> key.failingFor() != null)
 			.or(() -> keys.stream()
-				.filter(Group.OwnedKey::hasFailedLong)
+				.filter(Group.OwnedKey::keepsFailing)
 				.max(Comparator.comparing((key) -> Objects.requireNonNull(key.failingFor()))));
 		Optional<Group.OwnedKey> busy = keys.stream()
 			.filter((key) -> key.status().isBusy() && key.status().records() >= BUSY_SHARE * backlog)
 			.max(Comparator.comparingLong((key) -> key.status().records()));
+		// The partition of a verdict may only have a long call, which is no trouble.
+		boolean isStuck = held != null && held.status().stuck().isPositive();
 		Optional<String> trouble = failing.flatMap(this::fails)
-			.or(() -> atHead.flatMap(this::waits))
-			.or(() -> (held != null && head != null) ? holds(held, head) : Optional.empty());
+			.or(() -> atHead.filter((key) -> isStuck).flatMap(this::waits))
+			.or(() -> (isStuck && held != null && head != null) ? holds(held, head) : Optional.empty());
 		// Another cause, such as an outage, goes first.
 		Stream<Optional<String>> sentences = (verdict.partition() != null)
 				? Stream.of(trouble, Optional.of(verdict.text()), busy.flatMap(this::isBusy))

@@ -116,13 +116,14 @@ record OutcomeVerdicts(RecentOutcomes recent, @Nullable Long deadLetters) {
 
 	/**
 	 * The verdict if no problem was found. It says "All is well" only if there is nothing
-	 * to add, such as dead letters or records that wait for their time.
+	 * to add, such as dead letters, retries or records that wait for their time.
 	 * @param delayedRetries records of the backlog that wait for a retry delay which the
 	 * handler has requested or their copy stores, and so are not due
 	 * @param neverWritten the source topics that have never had a record. They do not
 	 * lower the level, because a new service looks the same as one with a misspelt topic.
 	 */
-	Verdict good(Status.Load load, long delayedRetries, List<String> neverWritten) {
+	Verdict good(Status.Load load, long delayedRetries, List<String> neverWritten, StallVerdicts stalls) {
+		Optional<Verdict> longCall = stalls.longCall();
 		long later = load.scheduled() + delayedRetries;
 		String text = (load.backlog() > delayedRetries) ? "the queue keeps up." : "no record is due.";
 		OutcomeCounts counts = this.recent.counts();
@@ -130,9 +131,11 @@ record OutcomeVerdicts(RecentOutcomes recent, @Nullable Long deadLetters) {
 		// like a schedule after a restart.
 		String remarks = (counts.dropped().isEmpty() ? "" : " " + counts.failureText("") + ".") + ((later > 0)
 				? " Waiting for a schedule, delay or retry: " + Verdict.count(later, "record") + "." : "")
-				+ remarkOnOtherLanes() + remarkOn(neverWritten);
+				+ (stalls.hasRetries() ? " At least one record has failed, and is retried." : "")
+				+ longCall.map((call) -> " " + call.text()).orElse("") + remarkOnOtherLanes() + remarkOn(neverWritten);
 		return new Verdict(Verdict.Level.GOOD, (remarks.isEmpty() && !hasLetters() && !lacksCount())
-				? "All is well: " + text : StringUtils.capitalize(text) + remarks, null);
+				? "All is well: " + text : StringUtils.capitalize(text) + remarks,
+				longCall.map(Verdict::partition).orElse(null));
 	}
 
 	/** A quiet zone is healthy, but looks the same as one whose header is set wrongly. */

@@ -14,6 +14,7 @@ import io.queuestarter.internal.base.log.Errors;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.queue.QueueState;
 import io.queuestarter.internal.view.observe.Standstill;
+import io.queuestarter.internal.view.report.status.KeyStatus;
 import io.queuestarter.internal.view.report.status.PartitionStatus;
 import io.queuestarter.internal.view.report.status.RecordDetail;
 import io.queuestarter.internal.view.report.status.Report;
@@ -21,8 +22,7 @@ import io.queuestarter.internal.view.report.status.StuckCalls;
 
 /**
  * The parts of a queue's {@link Verdict} that say why records do not finish, although the
- * queue is not paused: a service fails, a call cannot be stopped, or one record is slow
- * or bad.
+ * queue is not paused: a service fails, a call cannot be stopped, or one record is bad.
  *
  * @param group the reports of all instances
  */
@@ -95,16 +95,74 @@ record StallVerdicts(Group group) {
 	Stream<Verdict> failingKey() {
 		return this.group.keys()
 			.stream()
-			.filter(Group.OwnedKey::hasFailedLong)
+			.filter(Group.OwnedKey::keepsFailing)
 			.map(Group.OwnedKey::status)
 			.filter((key) -> key.first().waitsFor() != WaitReason.PAUSE && key.first().waitsFor() != WaitReason.OUTAGE)
+			.sorted(Comparator.comparing((KeyStatus key) -> Objects.requireNonNull(key.failingFor())).reversed())
 			.map((key) -> {
 				Duration time = Objects.requireNonNull(key.failingFor());
 				// A record without an error has superseded the ones that failed.
 				String subject = (key.first().error() != null) ? "Offset " : "The key at offset ";
-				return new Verdict(levelAfter(time), subject + key.first().offset() + " of " + key.partition()
-						+ " has failed for " + format(time) + ".", key.partition());
+				String fails = (time.compareTo(Verdict.SLOW) >= 0) ? " has failed for " + format(time)
+						: " keeps failing";
+				return new Verdict(levelAfter(time),
+						subject + key.first().offset() + " of " + key.partition() + fails + ".", key.partition());
 			});
+	}
+
+	/**
+	 * A first record that keeps failing, although it has not held its partition for long.
+	 * That is so after a skip, a resume or a rebalance. Without ordering, it holds back no
+	 * other record, so it counts only if it was polled ten seconds ago.
+	 */
+	Stream<Verdict> failingHead(boolean isOrdered) {
+		return withFailedHead().flatMap((partition) -> partition.records()
+			.stream()
+			.limit(1)
+			.filter((head) -> head.hasFailedAgain() && head.waitsFor() != WaitReason.DEAD_LETTER
+					&& (isOrdered || Duration.parse(head.age()).compareTo(Verdict.SLOW) >= 0))
+			.map((head) -> new Verdict(Verdict.Level.WAITING,
+					"Offset " + head.offset() + " of " + partition.name() + " keeps failing.", partition.name())));
+	}
+
+	/** Whether any record has failed and will run again, however briefly it has waited. */
+	boolean hasRetries() {
+		return withFailedHead().findAny().isPresent() || this.group.fresh()
+			.stream()
+			.map(Report::status)
+			.anyMatch((status) -> status.keys().failing() > 0 || status.waiting().containsKey(WaitReason.RETRY));
+	}
+
+	private Stream<PartitionStatus> withFailedHead() {
+		return reported().filter((partition) -> partition.stuck().isPositive() && !partition.records().isEmpty()
+				&& partition.records().getFirst().error() != null);
+	}
+
+	/**
+	 * Names the longest call that holds a watermark, but has not failed. It may be healthy
+	 * or hang, and only its timeout will tell.
+	 */
+	Optional<Verdict> longCall() {
+		return reported().filter((partition) -> partition.stuck().isZero() && !partition.records().isEmpty())
+			.filter((partition) -> runningTime(partition).compareTo(Verdict.SLOW) >= 0)
+			.max(Comparator.comparing(StallVerdicts::runningTime))
+			.map((partition) -> new Verdict(Verdict.Level.GOOD,
+					"The call for " + partition.name() + "@" + partition.records().getFirst().offset() + " has run for "
+							+ format(runningTime(partition)) + ", which is within its timeout.",
+					partition.name()));
+	}
+
+	private static Duration runningTime(PartitionStatus partition) {
+		RecordDetail head = partition.records().getFirst();
+		return (head.running() != null && head.waitsFor() == null) ? Duration.parse(head.running()) : Duration.ZERO;
+	}
+
+	private Stream<PartitionStatus> reported() {
+		return this.group.partitions()
+			.values()
+			.stream()
+			.filter((owned) -> owned.report().isFresh())
+			.map(Group.Owned::status);
 	}
 
 	private Verdict stuck(Group.Owned owned) {

@@ -6,6 +6,7 @@ import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -67,7 +68,7 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 	 * @param hasRate whether the queue or one of its lanes has a rate limit
 	 */
 	static Verdict of(Group group, Status.Load load, List<Command> pauses, TenantVerdict tenants,
-			@Nullable Long deadLetters, Collection<String> namedTopics, boolean hasRate) {
+			@Nullable Long deadLetters, Collection<String> namedTopics, boolean hasRate, boolean isOrdered) {
 		List<Status> all = group.fresh().stream().map(Report::status).toList();
 		OutcomeVerdicts outcomes = new OutcomeVerdicts(
 				all.stream().map(Status::recent).reduce(RecentOutcomes.NONE, RecentOutcomes::plus), deadLetters);
@@ -76,7 +77,8 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 		Optional<Verdict> state = Stream
 			.of(errors(group), findings(all, SERIOUS::contains, Level.BAD), failingKeys(all), outage(all, load),
 					stalls.causes(), findings(all, Finding.Kind.PARTIAL_OUTAGE::equals, Level.BAD),
-					stalls.stuckPartition(), stalls.failingKey(), unreported(group, all), paused(pauses),
+					stalls.stuckPartition(), stalls.failingKey(), stalls.failingHead(isOrdered),
+					unreported(group, all), paused(pauses),
 					findings(all, (kind) -> kind != Finding.Kind.TOPIC_DRAINED && kind != Finding.Kind.RECORDS_FAILING,
 							Level.WAITING),
 					backlog(all, load, causeOfBacklog(all, load, tenants.tenants(), hasRate)), ofTenants.stream())
@@ -84,10 +86,10 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 			.min(Comparator.comparing(Verdict::level))
 			.map((worst) -> worst.with(Stream.concat(paused(pauses), ofTenants.stream())));
 		Verdict verdict = outcomes.bad(group)
-			.map((failures) -> state.map(failures::followedBy).orElse(failures))
+			.map((failures) -> state.or(stalls::longCall).map(failures::followedBy).orElse(failures))
 			.or(() -> state)
 			.or(() -> outcomes.advice(load))
-			.orElseGet(() -> outcomes.good(load, delayedRetries(all), group.neverWritten(namedTopics)));
+			.orElseGet(() -> outcomes.good(load, delayedRetries(all), group.neverWritten(namedTopics), stalls));
 		return outcomes.withLetters(verdict);
 	}
 
@@ -223,9 +225,21 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 
 	private static Stream<Verdict> backlog(List<Status> all, Status.Load load, String cause) {
 		long later = delayedRetries(all);
-		// The queue is behind if more records are due than are in flight, and more than
-		// it processes in ten seconds.
-		boolean isBehind = load.backlog() - later > Math.max(load.inFlight(), load.perSecond() * SLOW.toSeconds());
+		// A busy key always has a record that waits for its running call, even if the
+		// ordering keeps only the latest.
+		long next = Math.min(load.inFlight(), waiting(all, WaitReason.KEY::equals));
+		// Between two calls, that record waits for its slot.
+		next += all.stream()
+			.filter((status) -> status.load().inFlight() == 0)
+			.mapToLong((status) -> Math.min(status.load().limit(), status.waiting().getOrDefault(WaitReason.SLOT, 0)))
+			.sum();
+		boolean othersWait = waiting(all, (reason) -> reason != WaitReason.RETRY_AFTER
+				&& reason != WaitReason.SCHEDULE && reason != WaitReason.HANDOVER) > next;
+		// If no others do, the rest of a small backlog has just arrived or ended.
+		long inTime = next + (othersWait ? load.inFlight() : (long) load.inFlight() + load.limit());
+		// The queue is behind if more records are due than these, and more than it
+		// processes in ten seconds.
+		boolean isBehind = load.backlog() - later > Math.max((double) inTime, load.perSecond() * SLOW.toSeconds());
 		String records = count(load.backlog(), "record");
 		return isBehind ? Stream.of(new Verdict(Level.WAITING, "The queue is " + records + " behind" + cause, null))
 				: Stream.empty();
@@ -243,7 +257,7 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 			return ", because its calls wait for the connection pool.";
 		}
 		// This includes the records that wait for the rate of their tenant.
-		long forRate = all.stream().mapToLong((status) -> status.waiting().getOrDefault(WaitReason.RATE, 0)).sum();
+		long forRate = waiting(all, WaitReason.RATE::equals);
 		return (hasRate && forRate > limited) ? ", because of its rate limit." : ".";
 	}
 
@@ -253,7 +267,15 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 	 * behind.
 	 */
 	private static long delayedRetries(List<Status> all) {
-		return all.stream().mapToLong((status) -> status.waiting().getOrDefault(WaitReason.RETRY_AFTER, 0)).sum();
+		return waiting(all, WaitReason.RETRY_AFTER::equals);
+	}
+
+	private static long waiting(List<Status> all, Predicate<WaitReason> reasons) {
+		return all.stream()
+			.flatMap((status) -> status.waiting().entrySet().stream())
+			.filter((count) -> reasons.test(count.getKey()))
+			.mapToLong(Map.Entry::getValue)
+			.sum();
 	}
 
 	private static String sentence(String text) {

@@ -69,7 +69,7 @@ class GroupTests {
 
 		QueueApp.eventually()
 			.untilAsserted(() -> assertThat(this.other.get(QUEUE).at("/summary/all/verdict/text"))
-				.startsWith("Offset 0 has held " + name + " for 1"));
+				.contains("The call for " + name + "@0 has run for "));
 		Answer detail = this.other.get(QUEUE);
 		assertThat(detail.at("/summary/headAge")).as("of this instance, as before").isEqualTo("PT0S");
 		assertThat(Duration.parse(detail.at("/summary/all/age"))).isLessThan(Report.SILENT_AFTER);
