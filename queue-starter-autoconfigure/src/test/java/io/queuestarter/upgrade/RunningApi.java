@@ -39,13 +39,15 @@ final class RunningApi {
 	}
 
 	static Set<String> lines() {
-		String topic = Broker.newTopic("api", 1);
+		String topic = Broker.newTopic("api", 1, Map.of("retention.ms", "604800000"));
 		QueueApp.Builder builder = Billing.web(topic, Database.Beans.class)
 			.with("url", Database.h2())
 			.with("kafka-queue.outbox.enabled", true)
 			.with("kafka-queue.defaults.lanes.header", "tenancy")
 			.with("management.endpoint.health.probes.enabled", true)
-			.with("kafka-queue.doctor.watermark-stuck", "0s");
+			// So the held record causes a finding with a topic, partition and offset.
+			.with("kafka-queue.doctor.retention-share", "0.000000001")
+			.with("kafka-queue.doctor.interval", "500ms");
 		Billing.send(topic, "stuck", 1);
 		Billing.send(topic, "bad", 2, "tenancy", "default");
 		Billing.send(topic, "ok", 1);
@@ -85,6 +87,7 @@ final class RunningApi {
 		QueueApp.eventually()
 			.until(() -> Billing.values(this.app).size() == 1
 					&& this.http.get("queues/billing").at("/partitionList/0/head/state").equals("IN_FLIGHT"));
+		QueueApp.eventually().until(() -> this.http.get("health/queues/billing").body().contains("RETENTION"));
 		this.http.post("queues/billing", Map.of("action", "pause", "reason", "INC-7"));
 		add("queues", this.http.get("queues"));
 		add("queues/{id}", this.http.get("queues/billing"));
