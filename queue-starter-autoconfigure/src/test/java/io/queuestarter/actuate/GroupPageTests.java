@@ -93,7 +93,7 @@ class GroupPageTests extends BrowserVisits {
 	}
 
 	private static void seesTheStuckRecord(Page page, String partition) {
-		sees(page, "Offset 0 has held " + partition);
+		sees(page, "The call for " + partition + "@0 has run for");
 		link(page, "Show it").click();
 		for (int look = 0; look < RELOADS; look++) {
 			page.reload();

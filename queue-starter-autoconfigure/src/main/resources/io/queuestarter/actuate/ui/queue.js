@@ -34,7 +34,7 @@ function freshFirst({ backlog, secondsLeft, ageSeconds }) {
   return backlog > 0 && [h('h2', {}, 'Fresh first'), h('dl', { className: 'figures', id: 'fresh-first' },
     figure('New records wait', age, 'for their start'),
     figure('Old records left', number(backlog), 'read beside the new ones'),
-    figure('Time to finish them', isKnown ? duration(`PT${secondsLeft}S`) : 'unknown', isKnown ? 'at the recent pace' : 'none has finished lately'))];
+    figure('Time to finish them', isKnown ? duration(`PT${secondsLeft}S`) : 'unknown', isKnown ? 'at the recent pace' : 'no steady pace yet'))];
 }
 
 /**
