@@ -155,9 +155,12 @@ public class QueueDlqEndpoint {
 			LetterPage<String> kinds = this.browser.search(source, search,
 					(letter, isResolved) -> names.of(letter.kind()));
 			return Found.of(filter, cursor, kinds, List.of(),
-					kinds.records().stream().collect(Collectors.groupingBy(Function.identity(), TreeMap::new, Collectors.counting())));
+					kinds.records()
+						.stream()
+						.collect(Collectors.groupingBy(Function.identity(), TreeMap::new, Collectors.counting())));
 		}
-		LetterPage<LetterDetail> page = this.browser.search(source, search, new LetterRenderer(contents, rulesOf(queue)));
+		LetterPage<LetterDetail> page = this.browser.search(source, search,
+				new LetterRenderer(contents, rulesOf(queue)));
 		return Found.of(filter, cursor, page, page.records(), null);
 	}
 

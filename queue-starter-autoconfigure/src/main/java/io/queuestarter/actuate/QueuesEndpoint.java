@@ -191,9 +191,9 @@ public class QueuesEndpoint {
 			case "history" -> this.reports.history(queue);
 			case "tenants" -> (name != null) ? tenant(queue, name, contents, securityContext)
 					: TenantList.worst(contentsOnAll(queue, contents), this.tenantNames);
-			case "keys" -> StringUtils.hasLength(name) ? key(queue, name, contents, securityContext)
-					: StringUtils.hasLength(after) ? failingKeys(queue, after, contents)
-							: KeyList.of(queue, contentsOnAll(queue, contents));
+			case "keys" ->
+				StringUtils.hasLength(name) ? key(queue, name, contents, securityContext) : StringUtils.hasLength(after)
+						? failingKeys(queue, after, contents) : KeyList.of(queue, contentsOnAll(queue, contents));
 			default -> PartitionRecords.of(queue, partition, contentsOnAll(queue, contents));
 		};
 	}

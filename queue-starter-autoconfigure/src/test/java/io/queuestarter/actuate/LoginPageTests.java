@@ -228,8 +228,10 @@ class LoginPageTests extends BrowserVisits {
 		@Bean
 		SecurityFilterChain chain(HttpSecurity http) throws Exception {
 			return http
-				.authorizeHttpRequests(
-						(requests) -> requests.requestMatchers("/favicon.ico", "/error").permitAll().anyRequest().authenticated())
+				.authorizeHttpRequests((requests) -> requests.requestMatchers("/favicon.ico", "/error")
+					.permitAll()
+					.anyRequest()
+					.authenticated())
 				.formLogin(Customizer.withDefaults())
 				.csrf((csrf) -> csrf.csrfTokenRepository(new CookieCsrfTokenRepository()))
 				.oauth2ResourceServer((server) -> server.opaqueToken((tokens) -> tokens.introspector((token) -> {

@@ -275,7 +275,8 @@ class ShownActionPageTests extends BrowserVisits {
 
 		volatile boolean isRepaired;
 
-		@QueueListener(id = "cards", topics = "${cards}", groupId = "${cards}", timeout = "20m", dlqFor = CardException.class)
+		@QueueListener(id = "cards", topics = "${cards}", groupId = "${cards}", timeout = "20m",
+				dlqFor = CardException.class)
 		void charge(String card) throws InterruptedException {
 			if (!this.isRepaired) {
 				throw card.startsWith("stolen") ? new QueueRejectException("Refused", new CardStolenException())

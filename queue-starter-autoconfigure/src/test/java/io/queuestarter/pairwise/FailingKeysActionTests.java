@@ -141,8 +141,8 @@ class FailingKeysActionTests {
 		this.world.runUntil(180_000, () -> progress() != null && progress().done());
 
 		KeyAction action = progress();
-		assertThat(action).isEqualTo(new KeyAction(action.id(), "failing-keys", false, "ann", "INC-7", true, false, 4, 4,
-				action.ended(), hasBegun, null));
+		assertThat(action).isEqualTo(new KeyAction(action.id(), "failing-keys", false, "ann", "INC-7", true, false, 4,
+				4, action.ended(), hasBegun, null));
 		assertThat(action.ended()).isBetween(hasBegun ? 1L : 1_000L, 1_000L);
 		assertThat(this.failing).allMatch((trip) -> trip.letter != null && trip.successes == 0);
 		assertThat(this.healthy).allMatch((trip) -> trip.letter == null && trip.successes > 0);

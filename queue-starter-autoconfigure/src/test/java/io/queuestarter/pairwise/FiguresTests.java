@@ -67,8 +67,8 @@ class FiguresTests {
 	void pausedRecordsWait(String target) {
 		start(new Setup().withLanes());
 		switch (target) {
-			case "container" -> this.world.instances
-				.forEach((instance) -> instance.queue.pausesAndLimits().container().pauseAll(true));
+			case "container" ->
+				this.world.instances.forEach((instance) -> instance.queue.pausesAndLimits().container().pauseAll(true));
 			case "outage" -> this.world.down.add("a");
 			default -> this.world.operator.pause(target);
 		}

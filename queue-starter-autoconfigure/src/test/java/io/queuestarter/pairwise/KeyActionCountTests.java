@@ -105,7 +105,8 @@ class KeyActionCountTests {
 	}
 
 	private CommandResult deadLetter() {
-		return this.requests.execute(other(), DEAD_LETTER, this.requests.plan(other(), DEAD_LETTER, "trips-0@0").plan());
+		return this.requests.execute(other(), DEAD_LETTER,
+				this.requests.plan(other(), DEAD_LETTER, "trips-0@0").plan());
 	}
 
 	private KeyAction action() {

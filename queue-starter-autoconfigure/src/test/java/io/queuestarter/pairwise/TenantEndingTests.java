@@ -62,8 +62,8 @@ class TenantEndingTests {
 	}
 
 	private static List<TenantAction> actionsOn(Instance instance, boolean isShown) {
-		return TenantList.worst(KeyRequests.contents(instance, instance.reports.of(instance.queue), isShown),
-				new TenantNames())
+		return TenantList
+			.worst(KeyRequests.contents(instance, instance.reports.of(instance.queue), isShown), new TenantNames())
 			.actions();
 	}
 
@@ -144,9 +144,9 @@ class TenantEndingTests {
 		assertThat(result.carriedOut()).isTrue();
 		assertThat(result.atLeast()).isEqualTo(hasFaults);
 		assertThat(result.ended()).isBetween(hasFaults ? 1L : covered.size(), (long) covered.size());
-		assertThat(this.world.instances).allSatisfy((instance) -> assertThat(actionsOn(instance, true))
-			.containsExactly(new TenantAction(result.actionId(), "acme", action.equals(SKIP), "ann", "INC-7", true,
-					result.ended(), hasFaults)));
+		assertThat(this.world.instances).allSatisfy(
+				(instance) -> assertThat(actionsOn(instance, true)).containsExactly(new TenantAction(result.actionId(),
+						"acme", action.equals(SKIP), "ann", "INC-7", true, result.ended(), hasFaults)));
 		assertThat(actionsOn(this.world.instances.getLast(), false)).extracting(TenantAction::tenant)
 			.containsExactly("***");
 		assertThat(this.requests.audited).hasSize(2)

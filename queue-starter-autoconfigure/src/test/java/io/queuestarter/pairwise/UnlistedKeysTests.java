@@ -201,12 +201,17 @@ class UnlistedKeysTests {
 	}
 
 	private void start(boolean isDeferred) {
-		this.world = new Setup().with("ordering", "key").with("retry.max-attempts", 1_000).withReports().on(2, 2).start();
+		this.world = new Setup().with("ordering", "key")
+			.with("retry.max-attempts", 1_000)
+			.withReports()
+			.on(2, 2)
+			.start();
 		this.world.isWatched = false;
 		this.world.defersEarly = isDeferred;
 		this.requests = new KeyRequests(this.world);
 		this.world.run(5_000);
-		this.world.instances.forEach((instance) -> instance.reports.setMessagePolicy(new MessagePolicy(true, List.of())));
+		this.world.instances
+			.forEach((instance) -> instance.reports.setMessagePolicy(new MessagePolicy(true, List.of())));
 		this.failing = new ArrayList<>();
 		for (int step = 0; step < 3 * KEYS; step++) {
 			int key = step % KEYS;

@@ -86,7 +86,8 @@ public record KeyList(List<KeyDetail> keys, int failing, long behindFailing, int
 		if (group.problem() == null) {
 			KeyAction known = KeyAction.ofFailingKeys(onKeys.onFailingKeys(), group);
 			if (known != null && known.done()) {
-				// Another instance may just have stored the next action, which is not done.
+				// Another instance may just have stored the next action, which is not
+				// done.
 				commands.refresh();
 			}
 			else {
@@ -201,9 +202,8 @@ public record KeyList(List<KeyDetail> keys, int failing, long behindFailing, int
 
 		public static KeyAction of(Command stored, Group group) {
 			KeyCommand command = KeyCommand.required(stored);
-			boolean isDone = group.results(stored).contains(KeyCommands.DONE) || group.fresh()
-				.stream()
-				.anyMatch((report) -> report.status().commands().actions().isDone(stored));
+			boolean isDone = group.results(stored).contains(KeyCommands.DONE)
+					|| group.fresh().stream().anyMatch((report) -> report.status().commands().actions().isDone(stored));
 			EndedCount ended = EndedCount.of(List.of(stored), group);
 			Group.Owned owner = group.partitions().get(command.partition().toString());
 			boolean isUnread = !isDone && owner != null && !owner.status().isPolled(command.lastOffset());

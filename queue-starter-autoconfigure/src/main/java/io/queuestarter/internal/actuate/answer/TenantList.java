@@ -53,10 +53,12 @@ public record TenantList(List<TenantDetail> tenants, boolean truncated, long unr
 	 */
 	public static TenantList named(String name, GroupContents contents) {
 		GroupTenants all = GroupTenants.of(contents.group(), contents.queue());
-		return new TenantList(all.find(contents.queue(), name)
-			.stream()
-			.map((tenant) -> TenantDetail.of(tenant, name, all, contents))
-			.toList(), false, all.unread(), all.isComplete(), actionsOf(contents, Digests.ifLong(name)::equals));
+		return new TenantList(
+				all.find(contents.queue(), name)
+					.stream()
+					.map((tenant) -> TenantDetail.of(tenant, name, all, contents))
+					.toList(),
+				false, all.unread(), all.isComplete(), actionsOf(contents, Digests.ifLong(name)::equals));
 	}
 
 	private static List<TenantAction> actionsOf(GroupContents contents, Predicate<String> isShown) {

@@ -289,8 +289,7 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 		KeyAction action = KeyAction.of(stored, group);
 		boolean isDone = action.done();
 		String detail = isDone ? "The owner of the partition has carried it out." : results.contains(KeyCommands.BEGUN)
-				? ("The owner of the partition has begun, and continues. "
-						+ Objects.toString(action.advice(), ""))
+				? ("The owner of the partition has begun, and continues. " + Objects.toString(action.advice(), ""))
 					.strip()
 				: (results.isEmpty() && !isInForce(queue, stored)) ? "It was cancelled before it had finished."
 						: results.isEmpty()

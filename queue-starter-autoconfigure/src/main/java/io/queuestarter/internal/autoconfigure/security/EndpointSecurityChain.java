@@ -202,8 +202,9 @@ public final class EndpointSecurityChain implements SecurityFilterChain, Priorit
 
 	/** The texts are constants that need no escaping. */
 	private static void send(Problem problem, HttpServletResponse response) throws IOException {
-		String json = String.format(Locale.ROOT, """
-				{"type":"%s","title":"%s","status":%d,"detail":"%s","hint":"%s","allowed":null,"job":null,"parameter":null}""",
+		String json = String.format(Locale.ROOT,
+				"""
+						{"type":"%s","title":"%s","status":%d,"detail":"%s","hint":"%s","allowed":null,"job":null,"parameter":null}""",
 				problem.type(), problem.title(), problem.status(), problem.detail(), problem.hint());
 		response.setStatus(problem.status());
 		response.setContentType(MediaType.APPLICATION_PROBLEM_JSON_VALUE);

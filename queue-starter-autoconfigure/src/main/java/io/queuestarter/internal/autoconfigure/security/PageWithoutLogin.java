@@ -60,7 +60,7 @@ final class PageWithoutLogin extends ContentCachingResponseWrapper {
 	private PageWithoutLogin(HttpServletRequest request, HttpServletResponse response) {
 		super(response);
 		// Browsers send this header only when they navigate, also without TLS.
-		this.opensLink = request.getHeader("Upgrade-Insecure-Requests") != null 
+		this.opensLink = request.getHeader("Upgrade-Insecure-Requests") != null
 				&& !String.valueOf(request.getQueryString()).startsWith("login");
 	}
 

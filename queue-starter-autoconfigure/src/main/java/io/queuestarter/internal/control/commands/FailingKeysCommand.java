@@ -180,8 +180,9 @@ public record FailingKeysCommand(KeyOutcome outcome, TopicPartition partition, l
 			}
 		}
 		read(unknown, scanner,
-				(sample) -> directives.add(directive(stored, topicId, ended, DeliveryOrder.keyOf(this.partition, sample.key()),
-						queue.settings().lanes().rules().of(sample.headers()).lane(), sample.offset())));
+				(sample) -> directives
+					.add(directive(stored, topicId, ended, DeliveryOrder.keyOf(this.partition, sample.key()),
+							queue.settings().lanes().rules().of(sample.headers()).lane(), sample.offset())));
 		return directives;
 	}
 

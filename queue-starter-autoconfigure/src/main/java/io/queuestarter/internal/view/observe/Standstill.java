@@ -17,8 +17,8 @@ import io.queuestarter.internal.engine.queue.Queue;
  *
  * @param failed number of records that have failed
  * @param outages how many of them have met an outage or a timeout
- * @param hanging number of first attempts that have been running for seconds; 0
- * without an outage or timeout, because nothing then suggests that they are not just slow
+ * @param hanging number of first attempts that have been running for seconds; 0 without
+ * an outage or timeout, because nothing then suggests that they are not just slow
  * @param cause describes the last exception, or {@code null} if none has failed
  */
 public record Standstill(int failed, int outages, int hanging, @Nullable String cause) {

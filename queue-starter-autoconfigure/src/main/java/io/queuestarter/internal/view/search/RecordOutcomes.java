@@ -103,8 +103,8 @@ public record RecordOutcomes(Reports reports, DeadLetterBrowser browser) {
 	}
 
 	/**
-	 * Jobs of earlier versions reserve nothing, and report no {@code finished}. Once
-	 * such a job runs, it may take any letter that exists and is not yet purged.
+	 * Jobs of earlier versions reserve nothing, and report no {@code finished}. Once such
+	 * a job runs, it may take any letter that exists and is not yet purged.
 	 */
 	private static boolean mayHaveTakenUnreserved(JobView job, Origin record, RecordStatus.State state,
 			Set<RecordEvent> found) {

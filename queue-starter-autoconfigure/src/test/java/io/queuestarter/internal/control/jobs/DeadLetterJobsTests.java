@@ -43,8 +43,8 @@ class DeadLetterJobsTests {
 		});
 		jobs.start();
 
-		assertThatThrownBy(() -> jobs.start(queue, new JobRequest(JobAction.MERGE, LetterFilter.NONE,
-				JobTarget.HANDLER, 0, Long.MAX_VALUE, null, null, "ana", null)))
+		assertThatThrownBy(() -> jobs.start(queue, new JobRequest(JobAction.MERGE, LetterFilter.NONE, JobTarget.HANDLER,
+				0, Long.MAX_VALUE, null, null, "ana", null)))
 			.hasMessage("No answer");
 
 		assertThat(listedMeanwhile).isEmpty();

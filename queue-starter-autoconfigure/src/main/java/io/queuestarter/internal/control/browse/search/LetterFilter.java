@@ -36,8 +36,8 @@ public final class LetterFilter {
 	/**
 	 * Names of the conditions.
 	 */
-	public static final List<String> PARAMETERS = List.of("exception", "kind", "reason", "header", "key", "contains", "topic",
-			"partition", "offsets", "from", "to", "lane");
+	public static final List<String> PARAMETERS = List.of("exception", "kind", "reason", "header", "key", "contains",
+			"topic", "partition", "offsets", "from", "to", "lane");
 
 	private final ContextRules rules;
 

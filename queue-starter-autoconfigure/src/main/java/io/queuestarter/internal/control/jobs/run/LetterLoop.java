@@ -167,8 +167,7 @@ final class LetterLoop {
 			commitIfDue();
 			this.selection.count();
 			logIfDue();
-			boolean busy = more || this.mover.inFlight() > 0 || this.resolved.unsaved() > 0
-					|| this.journal.isWaiting();
+			boolean busy = more || this.mover.inFlight() > 0 || this.resolved.unsaved() > 0 || this.journal.isWaiting();
 			this.feed.poll(busy ? BUSY_POLL_TIMEOUT : POLL_TIMEOUT, !isDone());
 		}
 		// The last poll may have found the end.

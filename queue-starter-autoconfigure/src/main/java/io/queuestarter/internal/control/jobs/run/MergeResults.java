@@ -9,9 +9,9 @@ import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * A job's access to the results of letters in the stored journal. It tells what has become
- * of letters that the job has handed to the owners of their partitions, which may be other
- * instances.
+ * A job's access to the results of letters in the stored journal. It tells what has
+ * become of letters that the job has handed to the owners of their partitions, which may
+ * be other instances.
  */
 @FunctionalInterface
 public interface MergeResults {

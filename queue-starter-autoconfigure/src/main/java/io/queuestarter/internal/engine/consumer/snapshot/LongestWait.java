@@ -22,8 +22,8 @@ import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
  * Finds the longest time for which a record has been due without running. A record is due
  * from the timestamp of its original plus the queue's delay, or from the end of its
  * schedule or retry delay if that is later. So a move to the side topic does not restart
- * its wait, but a merge does. All times are milliseconds on the brokers' clock.
- * <em>Not thread-safe.</em>
+ * its wait, but a merge does. All times are milliseconds on the brokers' clock. <em>Not
+ * thread-safe.</em>
  */
 public final class LongestWait {
 

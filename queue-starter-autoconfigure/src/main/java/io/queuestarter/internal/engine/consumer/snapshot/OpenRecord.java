@@ -97,9 +97,8 @@ public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Dur
 	 */
 	private static boolean isInHealthyCall(Delivery delivery, ConsumerRecord<byte[], byte[]> record) {
 		Attempt attempt = delivery.attempt();
-		boolean runs = delivery.isParkedFor(WaitReason.HANDOVER)
-				|| (attempt != null && attempt.remaining().isPositive() && (delivery.isOpen(attempt)
-						|| (delivery.awaitsResult() && !attempt.awaitsAcknowledgment())));
+		boolean runs = delivery.isParkedFor(WaitReason.HANDOVER) || (attempt != null && attempt.remaining().isPositive()
+				&& (delivery.isOpen(attempt) || (delivery.awaitsResult() && !attempt.awaitsAcknowledgment())));
 		RetryState stored = runs ? delivery.range().role().retryState(record) : null;
 		return runs && (stored == null || !stored.isCounted()) && (delivery.waitedFor(WaitReason.RETRY_AFTER)
 				|| (!delivery.hasFailed() && delivery.lastFailedNanos() == null));

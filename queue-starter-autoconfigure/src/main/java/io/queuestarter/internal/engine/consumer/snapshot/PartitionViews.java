@@ -169,9 +169,8 @@ public final class PartitionViews implements PollStep {
 				(int) Math.min(ranges.sum((range) -> range.window().size()), Integer.MAX_VALUE), tracked,
 				(int) ranges.sum((range) -> range.ledger().settled()), (int) ranges.sum(PartitionRange::outstanding),
 				outstandingByLane(ranges), head, waitsSince, delayedUntil(reader, delay), isPaused,
-				excused(partition, head),
-				this.freshFirst.view(partition, waitsSince), reader.ledger().restoredAhead(log.start(), log.end()),
-				DeferredView.of(ranges.last()));
+				excused(partition, head), this.freshFirst.view(partition, waitsSince),
+				reader.ledger().restoredAhead(log.start(), log.end()), DeferredView.of(ranges.last()));
 	}
 
 	/**

@@ -106,9 +106,7 @@ public final class JournalPages {
 	 * Notes that the broker has stored a page, as {@link #unwritten()} last returned it.
 	 */
 	public synchronized void written(long number) {
-		this.drafts.stream()
-			.filter((draft) -> draft.number == number)
-			.forEach(Draft::written);
+		this.drafts.stream().filter((draft) -> draft.number == number).forEach(Draft::written);
 	}
 
 	public synchronized List<JournalPage> inMemory() {

@@ -51,8 +51,7 @@ public record Keys(int failing, long behindFailing, List<KeyStatus> listed, @Nul
 	public List<KeyStatus> answer(KeyQuestion question) {
 		List<KeyStatus> answer = this.answers.get(question.text());
 		return (answer != null) ? answer : this.listed.stream().filter((key) -> switch (question) {
-			case KeyQuestion.FailingAfter after ->
-				key.failingFor() != null && key.place().compareTo(after.place()) > 0;
+			case KeyQuestion.FailingAfter after -> key.failingFor() != null && key.place().compareTo(after.place()) > 0;
 			case KeyQuestion.At at -> key.place().equals(at.place());
 			case KeyQuestion.Named named -> false;
 		}).toList();

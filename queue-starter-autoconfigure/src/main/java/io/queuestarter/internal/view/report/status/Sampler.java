@@ -65,13 +65,11 @@ public final class Sampler {
 		this.hasSampled = true;
 		List<PartitionView> views = this.queue.partitions();
 		// The clock may have been set back.
-		return (seconds <= 0) ? null
-				: new Sample(Instant.ofEpochSecond(step * Sample.STEP.toSeconds()), this.perSecond,
-						(counts.failed() - before.failed()) / seconds,
-						(counts.deadLettered() - before.deadLettered()) / seconds,
-						views.stream().mapToLong((view) -> view.unfinished() - view.early()).sum(),
-						this.queue.figures().longestWait().toMillis() / 1000.0, this.queue.consumers().share(),
-						List.of());
+		return (seconds <= 0) ? null : new Sample(Instant.ofEpochSecond(step * Sample.STEP.toSeconds()), this.perSecond,
+				(counts.failed() - before.failed()) / seconds,
+				(counts.deadLettered() - before.deadLettered()) / seconds,
+				views.stream().mapToLong((view) -> view.unfinished() - view.early()).sum(),
+				this.queue.figures().longestWait().toMillis() / 1000.0, this.queue.consumers().share(), List.of());
 	}
 
 	/**

@@ -86,8 +86,8 @@ public record Group(List<Report> reports, @Nullable String problem) {
 	}
 
 	/**
-	 * Whether a part of the backlog stays, however fast the rest shrinks: it waits for the
-	 * end of a pause or outage, or for an earlier record that keeps failing.
+	 * Whether a part of the backlog stays, however fast the rest shrinks: it waits for
+	 * the end of a pause or outage, or for an earlier record that keeps failing.
 	 */
 	boolean holdsRecords() {
 		return keys().stream().anyMatch(OwnedKey::keepsFailing)
@@ -96,10 +96,11 @@ public record Group(List<Report> reports, @Nullable String problem) {
 
 	private static boolean holdsRecords(Status status) {
 		Set<WaitReason> waits = status.waiting().keySet();
-		return waits.contains(WaitReason.PAUSE) || waits.contains(WaitReason.OUTAGE) || status.partitions()
-			.stream()
-			.anyMatch((partition) -> (partition.isPaused() && partition.unfinished() > partition.scheduled())
-					|| (waits.contains(WaitReason.KEY) && partition.stuck().compareTo(Verdict.SLOW) >= 0));
+		return waits.contains(WaitReason.PAUSE) || waits.contains(WaitReason.OUTAGE)
+				|| status.partitions()
+					.stream()
+					.anyMatch((partition) -> (partition.isPaused() && partition.unfinished() > partition.scheduled())
+							|| (waits.contains(WaitReason.KEY) && partition.stuck().compareTo(Verdict.SLOW) >= 0));
 	}
 
 	/** The sums over the instances that still report. */

@@ -19,8 +19,8 @@ import io.queuestarter.internal.view.report.status.Sample;
  * @param problem why other instances may be missing, or {@code null}
  * @param starts the starts of instances, the oldest first
  */
-public record LastHour(List<Sample> samples, Forecast.Trend trend, @Nullable Duration catchUp,
-		@Nullable String problem, List<Sample.Start> starts) {
+public record LastHour(List<Sample> samples, Forecast.Trend trend, @Nullable Duration catchUp, @Nullable String problem,
+		List<Sample.Start> starts) {
 
 	/**
 	 * A sample is complete above this share of the partitions. It is below 1 to allow for

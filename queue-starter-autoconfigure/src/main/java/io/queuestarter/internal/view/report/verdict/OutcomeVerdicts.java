@@ -129,8 +129,9 @@ record OutcomeVerdicts(RecentOutcomes recent, @Nullable Long deadLetters) {
 		OutcomeCounts counts = this.recent.counts();
 		// Retries and scheduled records are counted together, because a long retry looks
 		// like a schedule after a restart.
-		String remarks = (counts.dropped().isEmpty() ? "" : " " + counts.failureText("") + ".") + ((later > 0)
-				? " Waiting for a schedule, delay or retry: " + Verdict.count(later, "record") + "." : "")
+		String remarks = (counts.dropped().isEmpty() ? "" : " " + counts.failureText("") + ".")
+				+ ((later > 0) ? " Waiting for a schedule, delay or retry: " + Verdict.count(later, "record") + "."
+						: "")
 				+ (stalls.hasRetries() ? " At least one record has failed, and is retried." : "")
 				+ longCall.map((call) -> " " + call.text()).orElse("") + remarkOnOtherLanes() + remarkOn(neverWritten);
 		return new Verdict(Verdict.Level.GOOD, (remarks.isEmpty() && !hasLetters() && !lacksCount())

@@ -112,8 +112,8 @@ record StallVerdicts(Group group) {
 
 	/**
 	 * A first record that keeps failing, although it has not held its partition for long.
-	 * That is so after a skip, a resume or a rebalance. Without ordering, it holds back no
-	 * other record, so it counts only if it was polled ten seconds ago.
+	 * That is so after a skip, a resume or a rebalance. Without ordering, it holds back
+	 * no other record, so it counts only if it was polled ten seconds ago.
 	 */
 	Stream<Verdict> failingHead(boolean isOrdered) {
 		return withFailedHead().flatMap((partition) -> partition.records()
@@ -125,7 +125,9 @@ record StallVerdicts(Group group) {
 					"Offset " + head.offset() + " of " + partition.name() + " keeps failing.", partition.name())));
 	}
 
-	/** Whether any record has failed and will run again, however briefly it has waited. */
+	/**
+	 * Whether any record has failed and will run again, however briefly it has waited.
+	 */
 	boolean hasRetries() {
 		return withFailedHead().findAny().isPresent() || this.group.fresh()
 			.stream()
@@ -139,8 +141,8 @@ record StallVerdicts(Group group) {
 	}
 
 	/**
-	 * Names the longest call that holds a watermark, but has not failed. It may be healthy
-	 * or hang, and only its timeout will tell.
+	 * Names the longest call that holds a watermark, but has not failed. It may be
+	 * healthy or hang, and only its timeout will tell.
 	 */
 	Optional<Verdict> longCall() {
 		return reported().filter((partition) -> partition.stuck().isZero() && !partition.records().isEmpty())

@@ -77,8 +77,8 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 		Optional<Verdict> state = Stream
 			.of(errors(group), findings(all, SERIOUS::contains, Level.BAD), failingKeys(all), outage(all, load),
 					stalls.causes(), findings(all, Finding.Kind.PARTIAL_OUTAGE::equals, Level.BAD),
-					stalls.stuckPartition(), stalls.failingKey(), stalls.failingHead(isOrdered),
-					unreported(group, all), paused(pauses),
+					stalls.stuckPartition(), stalls.failingKey(), stalls.failingHead(isOrdered), unreported(group, all),
+					paused(pauses),
 					findings(all, (kind) -> kind != Finding.Kind.TOPIC_DRAINED && kind != Finding.Kind.RECORDS_FAILING,
 							Level.WAITING),
 					backlog(all, load, causeOfBacklog(all, load, tenants.tenants(), hasRate)), ofTenants.stream())
@@ -233,8 +233,8 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 			.filter((status) -> status.load().inFlight() == 0)
 			.mapToLong((status) -> Math.min(status.load().limit(), status.waiting().getOrDefault(WaitReason.SLOT, 0)))
 			.sum();
-		boolean othersWait = waiting(all, (reason) -> reason != WaitReason.RETRY_AFTER
-				&& reason != WaitReason.SCHEDULE && reason != WaitReason.HANDOVER) > next;
+		boolean othersWait = waiting(all, (reason) -> reason != WaitReason.RETRY_AFTER && reason != WaitReason.SCHEDULE
+				&& reason != WaitReason.HANDOVER) > next;
 		// If no others do, the rest of a small backlog has just arrived or ended.
 		long inTime = next + (othersWait ? load.inFlight() : (long) load.inFlight() + load.limit());
 		// The queue is behind if more records are due than these, and more than it

@@ -60,9 +60,10 @@ class JobTests {
 		given(time.nanoTime()).willAnswer((call) -> this.millis.get() * 1_000_000);
 		given(time.now()).willAnswer((call) -> Instant.ofEpochMilli(this.millis.get()));
 		Map<TopicPartition, Long> ends = Map.of(LETTERS, 800L);
-		Job job = new Job("j1", "billing", "here", new JobRequest(JobAction.MERGE, LetterFilter.NONE, JobTarget.HANDLER,
-				rate, Long.MAX_VALUE, null, new PlanEnds(ends, Map.of(), null, planned), "ana", null), new JobTotals(),
-				time);
+		Job job = new Job(
+				"j1", "billing", "here", new JobRequest(JobAction.MERGE, LetterFilter.NONE, JobTarget.HANDLER, rate,
+						Long.MAX_VALUE, null, new PlanEnds(ends, Map.of(), null, planned), "ana", null),
+				new JobTotals(), time);
 		job.running(Map.of(LETTERS, 0L), ends);
 		return job;
 	}

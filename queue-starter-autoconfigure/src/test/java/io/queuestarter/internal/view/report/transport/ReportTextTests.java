@@ -87,7 +87,8 @@ class ReportTextTests {
 				List.of(new PartitionStatus("a.b-0", "a.b-0", false, true, -1, 0, 9, 9, 0, 1, 0, Duration.ofSeconds(3),
 						null, "012", List.of(record), List.of(new PartitionStatus.Span(0, 0, null, null)), 1,
 						List.of(new PartitionStatus.Gap(0, 5)), 2, true)),
-				List.of(), new Status.Followed(List.of(), Map.of(text, 0), 0,
+				List.of(),
+				new Status.Followed(List.of(), Map.of(text, 0), 0,
 						new ActionReport(Map.of(text, new ActionReport.Count(0, false)),
 								List.of(new ActionReport.Done(text, Instant.EPOCH, "ann", "")))),
 				Map.of("", new RateShare.Use(0, Map.of("x", 0.25))),
@@ -102,11 +103,12 @@ class ReportTextTests {
 				true,
 				new StuckCalls(4, List.of(new StuckCalls.Call("a.b-0@7", Duration.ofSeconds(40), List.of("a.E")))),
 				new Application("1.4", Instant.EPOCH, null),
-				new Keys(1, 30, List.of(new KeyStatus("a.b-0", "a.b-0",
-						new RecordDetail(7, "", "PT1S", "WAITING", null, 3, "a.F", null, List.of(), null, null, false,
-								false),
-						Instant.EPOCH, 7, 44, 30, 1, true, Duration.ofSeconds(85), 0.5)), 0, List.of(text),
-						Map.of(text, List.of())),
+				new Keys(1, 30,
+						List.of(new KeyStatus("a.b-0", "a.b-0",
+								new RecordDetail(7, "", "PT1S", "WAITING", null, 3, "a.F", null, List.of(), null, null,
+										false, false),
+								Instant.EPOCH, 7, 44, 30, 1, true, Duration.ofSeconds(85), 0.5)),
+						0, List.of(text), Map.of(text, List.of())),
 				Map.of("a.b-0@7", new ErrorMessage("a = b", true, true)));
 	}
 
