@@ -95,8 +95,11 @@ final class RunningApi {
 		add("queues/{id}/{partition}", this.http.get("queues/billing/" + topic + "-0"));
 		add("queues/{id}/tenants", this.http.get("queues/billing/tenants"));
 		add("queues/{id}/keys", this.http.get("queues/billing/keys"));
-		add("queues/{id}/history", QueueApp.eventually()
-			.until(() -> this.http.get("queues/billing/history"), (history) -> history.body().contains("[{")));
+		Http.Answer history = QueueApp.eventually()
+			.until(() -> this.http.get("queues/billing/history"), (answer) -> answer.body().contains("[{"));
+		add("queues/{id}/history", history);
+		// The sample with the start is left out if it was taken before the assignment.
+		add("json queues/{id}/history .samples[].starts", history.json().get("starts"), false);
 		add("queuesearch/{id}",
 				QueueApp.eventually()
 					.until(() -> this.http.get("queuesearch/billing?contains=ok-"),
