@@ -8,6 +8,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
@@ -38,6 +39,12 @@ record PlanId(String queue, Instant expires, Map<String, String> parameters, Pla
 	 */
 	private static final int MAX_LENGTH = 16 * 1024 * 1024;
 
+	/**
+	 * Release 7 would ignore this condition, and take letters that the plan has not
+	 * counted. So an id with it has a further byte, for which that release refuses it.
+	 */
+	private static final String MARKED_CONDITION = "kind";
+
 	String text() {
 		return Deflated.write((out) -> {
 			write(out, this.queue);
@@ -59,7 +66,12 @@ record PlanId(String queue, Instant expires, Map<String, String> parameters, Pla
 				out.writeInt(end.getKey().partition());
 				out.writeLong(end.getValue());
 			}
+			out.write(markOf(this.parameters));
 		});
+	}
+
+	private static byte[] markOf(Map<String, String> parameters) {
+		return new byte[parameters.containsKey(MARKED_CONDITION) ? 1 : 0];
 	}
 
 	private static void write(DataOutputStream out, String text) throws IOException {
@@ -89,7 +101,8 @@ record PlanId(String queue, Instant expires, Map<String, String> parameters, Pla
 			}
 			// Reject further bytes, because they may be conditions of a later version
 			// that this version would ignore.
-			return (in.available() > 0) ? null : new PlanId(queue, expires, parameters, new PlanEnds(offsets, topics));
+			return Arrays.equals(in.readAllBytes(), markOf(parameters))
+					? new PlanId(queue, expires, parameters, new PlanEnds(offsets, topics)) : null;
 		}
 		catch (IOException | IllegalArgumentException ex) {
 			return null;
