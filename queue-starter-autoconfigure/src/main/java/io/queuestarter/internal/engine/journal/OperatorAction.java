@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param at when it was requested
  * @param by the operator
- * @param job id of the job, or {@code null} for a command
+ * @param job id of the job, or {@code null} for a command or a reservation
  * @param target where the job sent the records, or {@code null}
  */
 public record OperatorAction(Instant at, @Nullable String by, @Nullable String reason, @Nullable String job,

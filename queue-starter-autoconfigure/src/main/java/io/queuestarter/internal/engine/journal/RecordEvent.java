@@ -57,7 +57,8 @@ public record RecordEvent(Kind kind, @Nullable Instant at, @Nullable String by, 
 
 		/**
 		 * Its dead letter is among the next of a merge or replay. That counts as
-		 * {@link #MERGE_BEGUN} if the job's instance dies.
+		 * {@link #MERGE_BEGUN} if the job's instance dies. The event has the time at
+		 * which the job was requested, but not its id.
 		 */
 		MERGE_RESERVED,
 

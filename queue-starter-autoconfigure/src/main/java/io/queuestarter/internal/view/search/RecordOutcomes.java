@@ -84,22 +84,23 @@ public record RecordOutcomes(Reports reports, DeadLetterBrowser browser) {
 	 */
 	static Set<RecordEvent> withSilentMerges(Origin record, RecordStatus.State state, Set<RecordEvent> found,
 			Supplier<List<JobView>> silent) {
-		if (state != RecordStatus.State.DEAD_LETTERED && found.stream().allMatch((event) -> event.job() == null)) {
+		if (state != RecordStatus.State.DEAD_LETTERED && found.stream().allMatch((event) -> event.at() == null)) {
 			return found;
 		}
 		Set<RecordEvent> events = new HashSet<>(found);
 		for (JobView job : silent.get()) {
-			List<RecordEvent.Kind> ofJob = found.stream()
-				.filter((event) -> job.id().equals(event.job()))
-				.map(RecordEvent::kind)
-				.toList();
-			if (ofJob.equals(List.of(RecordEvent.Kind.MERGE_RESERVED))
-					|| (ofJob.isEmpty() && mayHaveTakenUnreserved(job, record, state, found))) {
+			if (found.stream().noneMatch((event) -> job.id().equals(event.job()))
+					&& (hasReserved(job, found) || mayHaveTakenUnreserved(job, record, state, found))) {
 				events.add(new RecordEvent(RecordEvent.Kind.MERGE_BEGUN, job.created(), job.by(), job.reason(),
 						job.id(), job.target()));
 			}
 		}
 		return events;
+	}
+
+	private static boolean hasReserved(JobView job, Set<RecordEvent> found) {
+		return found.stream()
+			.anyMatch((event) -> event.kind() == RecordEvent.Kind.MERGE_RESERVED && job.created().equals(event.at()));
 	}
 
 	/**

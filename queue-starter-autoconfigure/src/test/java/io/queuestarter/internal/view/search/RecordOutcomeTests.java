@@ -85,8 +85,8 @@ class RecordOutcomeTests {
 				status=PENDING
 				target=handler
 				instance=7@billing
-				created=2026-12-26T10:00:00Z
-				""" + (reported.contains("started") ? "started=2026-12-26T10:00:01Z\n" : "")
+				created=1970-01-01T00:00:01Z
+				""" + (reported.contains("started") ? "started=1970-01-01T00:00:02Z\n" : "")
 				+ (reported.contains("finished") ? "finished=0" : "")), JobView.class);
 		Set<RecordEvent> found = RecordOutcomes.withSilentMerges(new Origin("trips", 0, 7, 1_000),
 				RecordStatus.State.DEAD_LETTERED,
@@ -100,6 +100,9 @@ class RecordOutcomeTests {
 	private static RecordEvent event(String text) {
 		String[] parts = text.split(":");
 		RecordEvent.Kind kind = RecordEvent.Kind.valueOf(parts[0]);
+		if (kind == RecordEvent.Kind.MERGE_RESERVED) {
+			return new RecordEvent(kind, Instant.ofEpochSecond(Long.parseLong(parts[1])), null, null, null, null);
+		}
 		return (parts.length > 1)
 				? new RecordEvent(kind, Instant.ofEpochSecond(Long.parseLong(parts[1])), "ana", null, parts[1],
 						(kind != RecordEvent.Kind.PURGED) ? "handler" : null)

@@ -54,10 +54,16 @@ final class JobJournal {
 	private final OperatorAction action;
 
 	/**
-	 * For the events that are not shown. It has no target, because the latest release
-	 * takes any event with a target for a merge.
+	 * For withdrawals. It has no target, because release 7 takes any event with a target
+	 * for a merge.
 	 */
 	private final OperatorAction jobOnly;
+
+	/**
+	 * For reservations, which name their job only by its time. After a crash, release 7
+	 * would take an event with the job's id as proof that the letter has not run.
+	 */
+	private final OperatorAction timeOnly;
 
 	/** The reservations of letters that have not begun. */
 	private final Map<Position, JournalBlock> reserved = new HashMap<>();
@@ -95,6 +101,7 @@ final class JobJournal {
 		};
 		this.action = new OperatorAction(view.created(), view.by(), view.reason(), view.id(), view.target());
 		this.jobOnly = new OperatorAction(view.created(), null, null, view.id(), null);
+		this.timeOnly = new OperatorAction(view.created(), null, null, null, null);
 		this.nextRequest = deadline(Duration.ZERO);
 	}
 
@@ -102,7 +109,7 @@ final class JobJournal {
 	void reserve(DeadLetter letter) {
 		if (!isPurge()) {
 			this.reserved.computeIfAbsent(Position.of(letter), (position) -> this.queue.journal()
-				.addJobEvent(letter.record(), RecordEvent.Kind.MERGE_RESERVED, this.jobOnly));
+				.addJobEvent(letter.record(), RecordEvent.Kind.MERGE_RESERVED, this.timeOnly));
 		}
 	}
 

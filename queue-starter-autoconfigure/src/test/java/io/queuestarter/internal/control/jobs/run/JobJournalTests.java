@@ -59,6 +59,15 @@ class JobJournalTests {
 		assertThat(this.journal.allows(letter(2))).isFalse();
 	}
 
+	/** After a crash, release 7 doubts only letters without an event of the job. */
+	@Test
+	void reservationNamesItsJobOnlyByItsTime() {
+		this.journal.reserve(letter(1));
+
+		assertThat(send()).map(JournalPage.Entry::event)
+			.containsExactly(new RecordEvent(RecordEvent.Kind.MERGE_RESERVED, Instant.EPOCH, null, null, null, null));
+	}
+
 	@Test
 	void jobWithoutAReportTopicDoesNotWait() {
 		assertThat(this.journal.allows(letter(1))).isTrue();
