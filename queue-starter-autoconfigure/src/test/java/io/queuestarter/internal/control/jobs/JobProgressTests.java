@@ -1,5 +1,6 @@
 package io.queuestarter.internal.control.jobs;
 
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -71,6 +72,7 @@ class JobProgressTests {
 		return LetterDesk.of(QueueApp.of(Handler.class)
 			.with("topic", this.topic)
 			.with("kafka-queue.dlq.show-payloads", "always")
+			.with("kafka-queue.defaults.timeout", "20m")
 			.with("kafka-queue.defaults.dispatch.max-in-flight", 1));
 	}
 
@@ -93,7 +95,7 @@ class JobProgressTests {
 
 	static class Handler {
 
-		final Hold hold = new Hold();
+		final Hold hold = new Hold(Duration.ofMinutes(20));
 
 		@QueueListener(id = Charges.ID, topics = "${topic}", groupId = "${topic}")
 		void handle(String value) throws InterruptedException {
