@@ -61,6 +61,8 @@ class ShownActionPageTests extends BrowserVisits {
 				.prepare((context) -> context.registerBean(Bank.class, () -> this.bank))
 				.with("cards", this.cards)
 				.with("entries", this.entries)
+				// A test waits for the next attempt, however long the key has failed.
+				.with("kafka-queue.listeners.ledger.retry.max-interval", "2s")
 				.start());
 		}
 		this.balancer = new Balancer(this.apps.stream().map(LoginPageTests::port).toList());

@@ -76,13 +76,14 @@ async function carryOut(id, { action, skips }, plan, given, { list, whose = '' }
     }
     await new Promise((resolve) => setTimeout(resolve, LOOK));
     /** @type {KeyList | TenantList} */
-    const { actions } = await get(['queues', id, list]);
+    const { actions = [] } = await get(['queues', id, list]);
     const listed = actions.find((each) => each.id === command.actionId);
     misses = listed ? 0 : misses + 1;
     state = listed ?? state;
   }
   if (!state.done) {
-    return command.actionId ? `The action was stopped before its end. ${endedText(skips, { ...state, atLeast: true })}${whose}.` : 'Not carried out. ' + inPageWords(command.detail);
+    const end = state.running === false ? 'The action was stopped before its end.' : 'The action is no longer listed; it has ended or was stopped.';
+    return command.actionId ? `${end} ${endedText(skips, { ...state, atLeast: true })}${whose}.` : 'Not confirmed. ' + inPageWords(command.detail);
   }
   const differs = typeof state.ended === 'number' && state.ended !== plan.records;
   return `${endedText(skips, state)}${whose}. All records of the plan have ended.` + (differs ? ` It had counted ${planned(plan)}.` : '');

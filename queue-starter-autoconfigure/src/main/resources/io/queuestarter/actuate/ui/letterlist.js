@@ -18,7 +18,7 @@ const placeOf = ({ topic, dlq }) => `${topic}-${dlq}`;
  * The exception by which the letter is counted and filtered, and its root cause if that is another.
  * @param {Letter} letter
  */
-function failureOf({ kind, exception, rootCause, reason }) {
+function failureOf({ exception, kind = exception?.type ?? 'unknown', rootCause, reason }) {
   const messageOf = (/** @type {Maybe<Thrown>} */ thrown) => thrown?.message && thrown.message !== '***'
     ? brief(reason === 'timeout' || reason === 'too_old' ? readable(thrown.message) : thrown.message, LONGEST_MESSAGE) : '';
   const isRoot = rootCause?.type === kind;
