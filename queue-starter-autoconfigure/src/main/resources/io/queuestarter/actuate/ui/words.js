@@ -60,7 +60,7 @@ export const upTo = (text) => `The figures are up to ${duration(`PT${Math.max(1,
 export const brief = (text, longest) => text.length > longest ? text.slice(0, longest) + ' ...' : text;
 
 /** @param {string} type the name of a class */
-export const shortName = (type) => type.replace(/.*\./, '');
+export const shortName = (type) => type.replace(/.*[.$](?=\D)/, '');
 
 /** @param {string} name a constant such as NOT_READ */
 export const plain = (name) => name.toLowerCase().replaceAll('_', ' ');

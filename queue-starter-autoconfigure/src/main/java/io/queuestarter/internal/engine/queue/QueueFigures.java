@@ -112,9 +112,14 @@ public final class QueueFigures {
 	 * beside the new records. Without old records, all count as new.
 	 */
 	public BacklogFigures freshFirst() {
-		BacklogFigures figures = BacklogFigures.of(this.consumers.partitions(), this.time.now());
+		BacklogFigures figures = oldRecords();
 		return (figures.backlog() > 0) ? figures
 				: new BacklogFigures(0, figures.secondsLeft(), longestWait().toMillis() / 1000.0);
+	}
+
+	/** The same without that age, which is slow to find. */
+	public BacklogFigures oldRecords() {
+		return BacklogFigures.of(this.consumers.partitions(), this.time.now());
 	}
 
 	/**

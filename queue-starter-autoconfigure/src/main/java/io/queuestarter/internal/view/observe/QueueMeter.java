@@ -136,14 +136,14 @@ public enum QueueMeter {
 	/**
 	 * Old records that {@code fresh-first} has jumped over, and that still have to run.
 	 */
-	FRESH_BACKLOG("fresh.backlog", Kind.GAUGE, (queue) -> queue.figures().freshFirst().backlog()),
+	FRESH_BACKLOG("fresh.backlog", Kind.GAUGE, (queue) -> queue.figures().oldRecords().backlog()),
 
 	/**
 	 * Time to finish the old records of {@code fresh-first} at the speed of the last ten
 	 * seconds; {@code NaN} while that speed is zero or changes.
 	 */
 	FRESH_CATCH_UP("fresh.catch.up", Kind.GAUGE, "seconds",
-			(queue) -> Objects.requireNonNullElse(queue.figures().freshFirst().secondsLeft(), Double.NaN)),
+			(queue) -> Objects.requireNonNullElse(queue.figures().oldRecords().secondsLeft(), Double.NaN)),
 
 	/**
 	 * Records polled again that a handler may have started before. It is an estimate: if
