@@ -120,7 +120,7 @@ kafka-queue:
     retry:
       max-interval: 2s
 
-# The table shows what the failures of the locked account do
+# The operator's page shows the failures of the bad entry
 logging:
   level:
     io.queuestarter.failures: off
@@ -146,23 +146,6 @@ kafka-queue:
         tenant-rate: 12000/m
       retry:
         max-interval: 2s
-  # The demo has no login, so only this host may reach it
-  security:
-    write-roles: "*"
-  dlq:
-    show-payloads: always   # names of customers are header values
-
-server:
-  address: localhost
-
-management:
-  endpoint:
-    queues:
-      access: unrestricted
-  endpoints:
-    web:
-      exposure:
-        include: health,queues,queueui
 
 # The list of tenants shows the failures
 logging:
@@ -189,12 +172,28 @@ kafka-queue:
         max-in-flight: 8
       fresh-first:
         after: 1m
-  # The demo has no login, so only this host may reach it
-  security:
-    write-roles: "*"
 
+# The page shows what the plain listeners discard
+logging:
+  level:
+    org.springframework.kafka.listener: off
+
+---
+# The demos that serve the operator's page
+spring:
+  config:
+    activate:
+      on-profile: ledger | webhooks | page
+
+# They have no login, so only this host may reach them
 server:
   address: localhost
+
+kafka-queue:
+  security:
+    write-roles: "*"
+  dlq:
+    show-payloads: always   # also keys, names of customers and messages of exceptions
 
 management:
   endpoint:
@@ -208,11 +207,6 @@ management:
     web:
       exposure:
         include: health,metrics,prometheus,queues,queueui,queuesearch,queuedlq,queuejobs
-
-# The page shows what the plain listeners discard
-logging:
-  level:
-    org.springframework.kafka.listener: off
 
 ---
 # Uses a Kafka cluster instead of the embedded broker: --spring.profiles.active=kafka

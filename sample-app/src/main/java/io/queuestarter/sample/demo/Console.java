@@ -26,7 +26,15 @@ final class Console {
 
 	private static final Pattern LINE = Pattern.compile("(.{1,95})(?: |$)");
 
-	private final PrintStream out = System.out;
+	private final PrintStream out;
+
+	Console() {
+		this(System.out);
+	}
+
+	Console(PrintStream out) {
+		this.out = out;
+	}
 
 	void title(String text) {
 		gap();
@@ -40,6 +48,11 @@ final class Console {
 
 	void say(String format, @Nullable Object... arguments) {
 		this.out.println(INDENT + wrap(String.format(Locale.ROOT, format, arguments)));
+	}
+
+	/** Prints a line without wrapping it, so that an address or command can be copied. */
+	void unwrapped(String text) {
+		this.out.println(INDENT + text);
 	}
 
 	/** Prints an event between two lines of the table. */
@@ -128,7 +141,7 @@ final class Console {
 
 	void ledgerColumns() {
 		this.out.println("       |      @KafkaListener        |      @QueueListener");
-		this.out.println("  time | locked importing   others  | locked importing   others");
+		this.out.println("  time |  stuck importing   others  |  stuck importing   others");
 	}
 
 	void ledgerLine(Duration time, List<Long> waiting) {

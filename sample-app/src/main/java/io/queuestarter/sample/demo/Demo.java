@@ -18,9 +18,9 @@ import io.queuestarter.sample.SampleApplication;
 /**
  * Plays a demo as soon as the example service has started: {@code --orders},
  * {@code --outage}, {@code --rush}, {@code --ledger}, {@code --lanes},
- * {@code --webhooks}, {@code --page}, or else the comparison of three listeners, after
- * which the service keeps running unless there is {@code --once}. The exit code is 0 if
- * the demo succeeded.
+ * {@code --webhooks}, {@code --page}, or else the comparison of three listeners. After a
+ * demo that names a page or an endpoint, the service keeps running unless there is
+ * {@code --once}. The exit code is 0 if the demo succeeded.
  * <p>
  * Registered in {@code META-INF/spring.factories}, so that the service does not know of
  * it. Does nothing in tests.
@@ -96,10 +96,15 @@ final class Demo implements SpringApplicationRunListener {
 				exit(context, context.getBean(RushStory.class).tell());
 			}
 			if (this.ledger) {
-				exit(context, context.getBean(LedgerStory.class).tell());
+				LedgerStory.Ending ending = context.getBean(LedgerStory.class).tell();
+				exitIfOnce(context, ending.good());
+				context.getBean(LedgerExercise.class).repeat(ending.bad());
+				return;
 			}
 			if (this.webhooks) {
-				exit(context, context.getBean(WebhookStory.class).tell());
+				exitIfOnce(context, context.getBean(WebhookStory.class).tell());
+				context.getBean(WebhookStory.class).invite();
+				return;
 			}
 			String port = context.getEnvironment().getProperty("local.server.port");
 			if (this.page) {
@@ -110,9 +115,7 @@ final class Demo implements SpringApplicationRunListener {
 			boolean orders = context.getEnvironment().containsProperty("orders");
 			boolean good = orders ? context.getBean(OrderStory.class).tell()
 					: context.getBean(Story.class).tell().good();
-			if (context.getEnvironment().containsProperty("once")) {
-				exit(context, good);
-			}
+			exitIfOnce(context, good);
 			if (orders) {
 				context.getBean(OrderStory.class).invite(port);
 			}
@@ -126,6 +129,12 @@ final class Demo implements SpringApplicationRunListener {
 				LOGGER.error("The demo failed", ex);
 				exit(context, false);
 			}
+		}
+	}
+
+	private static void exitIfOnce(ConfigurableApplicationContext context, boolean good) {
+		if (context.getEnvironment().containsProperty("once")) {
+			exit(context, good);
 		}
 	}
 

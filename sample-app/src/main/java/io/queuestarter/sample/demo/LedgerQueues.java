@@ -3,7 +3,6 @@ package io.queuestarter.sample.demo;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 
 import org.springframework.context.annotation.Profile;
@@ -17,7 +16,7 @@ import org.springframework.util.backoff.FixedBackOff;
 import io.queuestarter.QueueListener;
 
 /**
- * A plain listener and a queue that book the same entries with strict order.
+ * A plain listener and a queue that book the same entries, each account in order.
  * <em>Thread-safe.</em>
  */
 @Component
@@ -30,7 +29,7 @@ class LedgerQueues {
 
 	static final String DEFERRING = "ledger-deferring";
 
-	static final String LOCKED = "locked";
+	static final String CURRENCY = "EUR";
 
 	static final String IMPORTING = "importing";
 
@@ -38,7 +37,7 @@ class LedgerQueues {
 
 	private final Map<String, Book> books = Map.of(PLAIN, new Book(), DEFERRING, new Book());
 
-	private volatile boolean isRepaired;
+	private volatile boolean isImportQuick;
 
 	@KafkaListener(id = PLAIN, topics = TOPIC, containerPostProcessor = UntilSuccess.NAME,
 			properties = { PlainListeners.JSON, "spring.json.trusted.packages=io.queuestarter.sample.demo",
@@ -47,24 +46,24 @@ class LedgerQueues {
 		book(of(PLAIN), entry);
 	}
 
-	@QueueListener(id = DEFERRING, topics = TOPIC, groupId = DEFERRING, ordering = "key", dlq = "none")
+	@QueueListener(id = DEFERRING, topics = TOPIC, groupId = DEFERRING, ordering = "key")
 	void bookDeferring(Entry entry) throws InterruptedException {
 		book(of(DEFERRING), entry);
 	}
 
 	private void book(Book book, Entry entry) throws InterruptedException {
-		if (!this.isRepaired && entry.account().equals(LOCKED)) {
-			throw new IllegalStateException("The account is locked");
+		if (!CURRENCY.equals(entry.currency())) {
+			throw new IllegalArgumentException("Unknown currency '" + entry.currency() + "'");
 		}
-		if (!this.isRepaired && entry.account().equals(IMPORTING)) {
+		if (!this.isImportQuick && entry.account().equals(IMPORTING)) {
 			Thread.sleep(IMPORT_MILLIS);
 		}
 		book.add(entry);
 	}
 
-	/** Unlocks the one account, and makes the other as quick as the rest. */
-	void repair() {
-		this.isRepaired = true;
+	/** Makes the importing account as quick as the others. */
+	void speedUpImport() {
+		this.isImportQuick = true;
 	}
 
 	Book of(String queue) {
@@ -76,8 +75,9 @@ class LedgerQueues {
 	 *
 	 * @param account its key
 	 * @param number counts the entries of the account, from 1
+	 * @param currency only {@link LedgerQueues#CURRENCY} can be booked
 	 */
-	record Entry(String account, long number) {
+	record Entry(String account, long number, String currency) {
 
 	}
 
@@ -100,29 +100,47 @@ class LedgerQueues {
 	/** What the listener or the queue has booked. */
 	static final class Book {
 
-		private final Map<String, Long> lastNumbers = new ConcurrentHashMap<>();
-
-		private final AtomicLong outOfOrder = new AtomicLong();
+		private final Map<String, Booked> accounts = new ConcurrentHashMap<>();
 
 		private void add(Entry entry) {
-			if (Objects.requireNonNullElse(this.lastNumbers.put(entry.account(), entry.number()), 0L) != entry.number()
-					- 1) {
-				this.outOfOrder.incrementAndGet();
-			}
+			this.accounts.compute(entry.account(),
+					(_, before) -> Objects.requireNonNullElse(before, Booked.NOTHING).plus(entry));
 		}
 
-		/** Number of the sent entries that are not booked, for some accounts. */
+		Booked of(String account) {
+			return this.accounts.getOrDefault(account, Booked.NOTHING);
+		}
+
+		/** Number of the sent entries after the last booked one, for some accounts. */
 		long waiting(Map<String, Long> sent, Predicate<String> accounts) {
 			return sent.entrySet()
 				.stream()
 				.filter((last) -> accounts.test(last.getKey()))
-				.mapToLong((last) -> last.getValue() - this.lastNumbers.getOrDefault(last.getKey(), 0L))
+				.mapToLong((last) -> last.getValue() - of(last.getKey()).last())
 				.sum();
 		}
 
-		/** Number of entries that did not follow the one before them. */
-		long outOfOrder() {
-			return this.outOfOrder.get();
+	}
+
+	/**
+	 * What is booked of one account.
+	 *
+	 * @param last the highest number of an entry
+	 * @param count number of bookings
+	 * @param outOfOrder bookings that repeated an entry, or followed a later one
+	 */
+	record Booked(long last, long count, long outOfOrder) {
+
+		private static final Booked NOTHING = new Booked(0, 0, 0);
+
+		private Booked plus(Entry entry) {
+			return (entry.number() > this.last) ? new Booked(entry.number(), this.count + 1, this.outOfOrder)
+					: new Booked(this.last, this.count + 1, this.outOfOrder + 1);
+		}
+
+		/** Number of entries that were passed over. */
+		long leftOut() {
+			return this.last - (this.count - this.outOfOrder);
 		}
 
 	}

@@ -1,10 +1,8 @@
 package io.queuestarter.sample.demo;
 
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -12,19 +10,20 @@ import java.util.stream.IntStream;
 
 import org.springframework.context.annotation.Profile;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
-import org.springframework.kafka.core.KafkaTemplate;
+import org.springframework.kafka.listener.MessageListenerContainer;
 import org.springframework.stereotype.Component;
 
+import io.queuestarter.sample.demo.LedgerEntries.BadEntry;
+import io.queuestarter.sample.demo.LedgerQueues.Booked;
+
 /**
- * Demo {@code --ledger}. One account always fails, and another imports more entries than
- * a window holds. The other accounts continue in the queue, but not in the plain
- * listener.
+ * Demo {@code --ledger}. A bad entry holds one account, and another account imports more
+ * entries than a window holds. The other accounts continue in the queue, but not in the
+ * plain listener. {@link LedgerExercise} follows.
  */
 @Component
 @Profile("ledger")
 final class LedgerStory {
-
-	private static final int ACCOUNTS = 200;
 
 	private static final int IMPORT_ENTRIES = 30_000;
 
@@ -36,104 +35,117 @@ final class LedgerStory {
 
 	private final KafkaListenerEndpointRegistry listeners;
 
-	private final KafkaTemplate<String, LedgerQueues.Entry> kafka;
+	private final LedgerEntries entries;
 
 	private final LedgerQueues queues;
+
+	private final Addresses addresses;
 
 	private final Console console;
 
 	private final DemoProperties demo;
 
-	/** The number of each account's last entry. */
-	private final Map<String, Long> sent = new HashMap<>();
-
-	private long number;
-
 	private int lines;
 
-	LedgerStory(KafkaListenerEndpointRegistry listeners, KafkaTemplate<String, LedgerQueues.Entry> kafka,
-			LedgerQueues queues, Console console, DemoProperties demo) {
+	LedgerStory(KafkaListenerEndpointRegistry listeners, LedgerEntries entries, LedgerQueues queues,
+			Addresses addresses, Console console, DemoProperties demo) {
 		this.listeners = listeners;
-		this.kafka = kafka;
+		this.entries = entries;
 		this.queues = queues;
+		this.addresses = addresses;
 		this.console = console;
 		this.demo = demo;
 	}
 
-	/** Runs the demo, and returns whether the promises were kept. */
-	boolean tell() throws InterruptedException {
-		this.console.title("A ledger with strict order");
-		this.console
-			.say("%d entries a second go to one partition, for %d accounts. One account is locked, so its entries always fail. "
-					+ "A plain listener and a queue book all entries, each account in order. The table counts the entries that wait.",
-					this.demo.rate(), ACCOUNTS);
-		this.console.gap();
-		QUEUES.forEach((id) -> Objects.requireNonNull(this.listeners.getListenerContainer(id)).start());
-		this.console.ledgerColumns();
-		play(LINES_BEFORE_IMPORT);
+	/** Runs the comparison. The queue keeps running, with its stuck account. */
+	Ending tell() throws InterruptedException {
+		QUEUES.forEach((id) -> container(id).start());
+		BadEntry bad = this.entries.sendBad();
+		introduce(bad);
+		play(LINES_BEFORE_IMPORT, bad);
 		this.console.note("Another account imports %,d entries, which take 20 ms each", IMPORT_ENTRIES);
-		IntStream.range(0, IMPORT_ENTRIES).forEach((entry) -> send(LedgerQueues.IMPORTING));
-		play(LINES_AFTER_IMPORT);
-		long deferring = waiting(LedgerQueues.DEFERRING, LedgerStory::isHealthy);
+		IntStream.range(0, IMPORT_ENTRIES).forEach((entry) -> this.entries.send(LedgerQueues.IMPORTING));
+		play(LINES_AFTER_IMPORT, bad);
+		long deferring = waiting(LedgerQueues.DEFERRING, others(bad));
 		Promise continues = new Promise(deferring < this.demo.rate(),
 				String.format(Locale.ROOT, "The other accounts continue: %,d of their entries wait, instead of %,d",
-						deferring, waiting(LedgerQueues.PLAIN, LedgerStory::isHealthy)));
-		this.console.note("The account is unlocked, and the import becomes quick");
-		this.queues.repair();
-		List<Promise> promises = List.of(continues, catchUp());
+						deferring, waiting(LedgerQueues.PLAIN, others(bad))));
+		this.console.note("The import becomes quick");
+		this.queues.speedUpImport();
+		List<Promise> promises = List.of(continues, catchUp(bad));
+		this.console.note("The plain listener cannot pass the bad entry, so the demo stops it");
+		container(LedgerQueues.PLAIN).stop();
 		this.console.gap();
 		this.console.promises(promises);
-		return promises.stream().allMatch(Promise::kept);
+		return new Ending(promises.stream().allMatch(Promise::kept), bad);
 	}
 
-	private void play(int count) throws InterruptedException {
+	private void introduce(BadEntry bad) {
+		this.console.title("A ledger that books each account in order");
+		this.console.say("%d entries a second go to one partition, for %d accounts. One entry of %s has an unknown "
+				+ "currency, so that account is stuck. A plain listener and a queue get the same entries. The table "
+				+ "counts those that wait. Afterwards, you can free the account on the operator's page:",
+				this.demo.rate(), LedgerEntries.ACCOUNTS, bad.account());
+		this.console.unwrapped(this.addresses.page("queue", LedgerQueues.DEFERRING));
+		this.console.gap();
+		this.console.ledgerColumns();
+	}
+
+	private void play(int count, BadEntry bad) throws InterruptedException {
 		for (int line = 0; line < count; line++) {
 			Timetable timetable = Timetable.fromNow(this.demo.rate());
 			for (long entry = 0; entry < timetable
 				.firstFrom(timetable.startNanos() + this.demo.tick().toNanos()); entry++) {
 				TimeUnit.NANOSECONDS.sleep(timetable.dueNanos(entry) - System.nanoTime());
-				int account = (int) (this.number++ % ACCOUNTS);
-				send((account == 0) ? LedgerQueues.LOCKED : "account-" + account);
+				this.entries.sendNext();
 			}
-			printLine();
+			printLine(bad);
 		}
 	}
 
-	private Promise catchUp() throws InterruptedException {
+	private Promise catchUp(BadEntry bad) throws InterruptedException {
 		long deadline = System.nanoTime() + this.demo.patience().toNanos();
-		while (waiting(LedgerQueues.DEFERRING, (account) -> true) > 0 && System.nanoTime() - deadline < 0) {
+		while (waiting(LedgerQueues.DEFERRING, LedgerQueues.IMPORTING::equals) > 0
+				&& System.nanoTime() - deadline < 0) {
 			Thread.sleep(this.demo.tick().toMillis());
-			printLine();
+			printLine(bad);
 		}
-		long waiting = waiting(LedgerQueues.DEFERRING, (account) -> true);
-		long outOfOrder = this.queues.of(LedgerQueues.DEFERRING).outOfOrder();
-		return new Promise(waiting == 0 && outOfOrder == 0,
-				String.format(Locale.ROOT,
-						"Both accounts catch up: %,d entries wait, and %,d were repeated or out of order", waiting,
-						outOfOrder));
+		Booked booked = this.queues.of(LedgerQueues.DEFERRING).of(LedgerQueues.IMPORTING);
+		return new Promise(booked.count() == IMPORT_ENTRIES && booked.outOfOrder() == 0,
+				String.format(Locale.ROOT, "The import catches up: %,d entries are booked, %,d of them out of order",
+						booked.count(), booked.outOfOrder()));
 	}
 
-	private void send(String account) {
-		this.kafka.send(LedgerQueues.TOPIC, account,
-				new LedgerQueues.Entry(account, this.sent.merge(account, 1L, Long::sum)));
-	}
-
-	private void printLine() {
+	private void printLine(BadEntry bad) {
 		List<Long> cells = new ArrayList<>();
 		for (String queue : QUEUES) {
-			cells.add(waiting(queue, LedgerQueues.LOCKED::equals));
+			cells.add(waiting(queue, bad.account()::equals));
 			cells.add(waiting(queue, LedgerQueues.IMPORTING::equals));
-			cells.add(waiting(queue, LedgerStory::isHealthy));
+			cells.add(waiting(queue, others(bad)));
 		}
 		this.console.ledgerLine(this.demo.tick().multipliedBy(++this.lines), cells);
 	}
 
 	private long waiting(String queue, Predicate<String> accounts) {
-		return this.queues.of(queue).waiting(this.sent, accounts);
+		return this.queues.of(queue).waiting(this.entries.sent(), accounts);
 	}
 
-	private static boolean isHealthy(String account) {
-		return !account.equals(LedgerQueues.LOCKED) && !account.equals(LedgerQueues.IMPORTING);
+	private static Predicate<String> others(BadEntry bad) {
+		return (account) -> !account.equals(bad.account()) && !account.equals(LedgerQueues.IMPORTING);
+	}
+
+	private MessageListenerContainer container(String id) {
+		return Objects.requireNonNull(this.listeners.getListenerContainer(id));
+	}
+
+	/**
+	 * Result of the comparison.
+	 *
+	 * @param good whether the promises were kept
+	 * @param bad the entry that holds its account
+	 */
+	record Ending(boolean good, BadEntry bad) {
+
 	}
 
 }

@@ -10,7 +10,6 @@ import java.util.function.BooleanSupplier;
 
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.springframework.context.annotation.Profile;
-import org.springframework.core.env.Environment;
 import org.springframework.http.MediaType;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.kafka.core.KafkaTemplate;
@@ -42,29 +41,29 @@ final class WebhookStory {
 
 	private final DemoProperties demo;
 
-	private final Environment environment;
+	private final Addresses addresses;
 
 	private long sent;
 
 	WebhookStory(KafkaListenerEndpointRegistry listeners, KafkaTemplate<String, WebhookQueue.Event> kafka,
-			WebhookQueue queue, Console console, DemoProperties demo, Environment environment) {
+			WebhookQueue queue, Console console, DemoProperties demo, Addresses addresses) {
 		this.listeners = listeners;
 		this.kafka = kafka;
 		this.queue = queue;
 		this.console = console;
 		this.demo = demo;
-		this.environment = environment;
+		this.addresses = addresses;
 	}
 
 	/** Runs the demo, and returns whether the promises were kept. */
 	boolean tell() throws InterruptedException {
-		String actuator = "http://localhost:" + this.environment.getProperty("local.server.port") + "/actuator";
-		RestClient endpoint = RestClient.create(actuator + "/queues/" + WebhookQueue.ID);
+		RestClient endpoint = RestClient.create(this.addresses.endpoint(WebhookQueue.ID));
 		this.console.title("An operator finds and pauses a customer");
 		this.console.say(
 				"%d events a second go to one partition, for %d customers. One of them is down, and has %,d events "
-						+ "in front of all others. You can follow it in the tab \"Tenants\" at %s/queueui.",
-				this.demo.rate(), CUSTOMERS, BACKLOG, actuator);
+						+ "in front of all others. You can follow it on the operator's page:",
+				this.demo.rate(), CUSTOMERS, BACKLOG);
+		this.console.unwrapped(this.addresses.page("tenants", WebhookQueue.ID));
 		this.console.gap();
 		for (int event = 0; event < BACKLOG; event++) {
 			send(WebhookQueue.BROKEN);
@@ -99,6 +98,17 @@ final class WebhookStory {
 		this.console.gap();
 		this.console.promises(promises);
 		return promises.stream().allMatch(Promise::kept);
+	}
+
+	/** Keeps the page busy until the thread is interrupted, or the process ends. */
+	void invite() throws InterruptedException {
+		this.console.title("Your turn: pause a customer");
+		this.console.unwrapped("Open " + this.addresses.page("tenants", WebhookQueue.ID));
+		this.console.say("Press \"Pause\" in the row of a customer, and watch its backlog grow while the others "
+				+ "continue. Then press \"Resume\". Ctrl+C ends the demo.");
+		while (true) {
+			sendToOthers();
+		}
 	}
 
 	private void sendToOthers() throws InterruptedException {

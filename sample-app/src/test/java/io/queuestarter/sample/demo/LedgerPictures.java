@@ -1,7 +1,6 @@
 package io.queuestarter.sample.demo;
 
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -16,9 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.context.SpringBootTest.WebEnvironment;
-import org.springframework.boot.test.web.server.LocalServerPort;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
-import org.springframework.kafka.core.KafkaTemplate;
 import org.springframework.test.annotation.DirtiesContext;
 import org.springframework.test.context.ActiveProfiles;
 
@@ -27,33 +24,24 @@ import org.springframework.test.context.ActiveProfiles;
  * <code>mvn -pl sample-app -am test -Dtest=LedgerPictures -Dsurefire.failIfNoSpecifiedTests=false</code>.
  * The pictures are in {@code sample-app/target/story}.
  */
-@SpringBootTest(webEnvironment = WebEnvironment.RANDOM_PORT,
-		properties = { "kafka-queue.dlq.show-payloads=always", "spring.application.version=1.4.0",
-				"management.endpoint.queues.access=unrestricted", "kafka-queue.security.write-roles=*",
-				"management.endpoints.web.exposure.include=queues,queueui" })
+@SpringBootTest(webEnvironment = WebEnvironment.RANDOM_PORT, properties = "spring.application.version=1.4.0")
 @ActiveProfiles({ "demo", "ledger" })
 @DirtiesContext
 class LedgerPictures {
 
 	private static final int SECONDS = 180;
 
-	private final Map<String, Long> sent = new HashMap<>();
-
-	@Autowired
-	private KafkaTemplate<String, LedgerQueues.Entry> kafka;
-
 	@Test
-	void take(@Autowired KafkaListenerEndpointRegistry listeners, @LocalServerPort int port)
-			throws InterruptedException {
+	void take(@Autowired KafkaListenerEndpointRegistry listeners, @Autowired LedgerEntries entries,
+			@Autowired Addresses addresses) throws InterruptedException {
 		listeners.getListenerContainer(LedgerQueues.DEFERRING).start();
 		for (int second = 0; second < SECONDS; second++) {
-			IntStream.range(0, (int) (160 + 40 * Math.sin(second / 15.0)))
-				.forEach((account) -> send("account-" + account));
-			if (second >= 85 && second % 3 == 0) {
-				send(LedgerQueues.LOCKED);
+			IntStream.range(0, (int) (160 + 40 * Math.sin(second / 15.0))).forEach((entry) -> entries.sendNext());
+			if (second == 85) {
+				entries.sendBad();
 			}
 			if (second == 110) {
-				IntStream.range(0, 8_000).forEach((entry) -> send(LedgerQueues.IMPORTING));
+				IntStream.range(0, 8_000).forEach((entry) -> entries.send(LedgerQueues.IMPORTING));
 			}
 			Thread.sleep(1_000);
 		}
@@ -63,16 +51,11 @@ class LedgerPictures {
 				.launch(new BrowserType.LaunchOptions().setExecutablePath(StoryPageTests.browsers().get(0))
 					.setArgs(List.of("--no-sandbox", "--disable-gpu")))
 				.newPage(new Browser.NewPageOptions().setViewportSize(1280, 800));
-			page.navigate("http://localhost:" + port + "/actuator/queueui/index.html#/queue/" + LedgerQueues.DEFERRING);
+			page.navigate(addresses.page("queue", LedgerQueues.DEFERRING));
 			PlaywrightAssertions.assertThat(page.getByText("Key 'importing' is busy")).isVisible();
 			picture(page, ColorScheme.LIGHT, "page");
 			picture(page, ColorScheme.DARK, "page-dark");
 		}
-	}
-
-	private void send(String account) {
-		this.kafka.send(LedgerQueues.TOPIC, account,
-				new LedgerQueues.Entry(account, this.sent.merge(account, 1L, Long::sum)));
 	}
 
 	/** From the heading to the charts. */
