@@ -1,11 +1,13 @@
 package io.queuestarter.sample.demo;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.annotation.Value;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -30,13 +32,16 @@ final class OrderStory {
 
 	private final Console console;
 
+	private final Duration timeToCancel;
+
 	OrderStory(KafkaListenerEndpointRegistry listeners, Orders orders, TransactionTemplate transactions,
-			DemoCards cards, Console console) {
+			DemoCards cards, Console console, @Value("${shop.time-to-cancel}") Duration timeToCancel) {
 		this.listeners = listeners;
 		this.orders = orders;
 		this.transactions = transactions;
 		this.cards = cards;
 		this.console = console;
+		this.timeToCancel = timeToCancel;
 	}
 
 	/** Runs the demo, and returns whether the promises were kept. */
@@ -64,7 +69,8 @@ final class OrderStory {
 	}
 
 	void invite(@Nullable String port) {
-		this.console.say("The service runs until Ctrl+C. Place an order, then watch or cancel it:");
+		this.console.say("The service runs until Ctrl+C. Place an order, then watch it, or cancel it within %d s:",
+				this.timeToCancel.toSeconds());
 		this.console.gap();
 		this.console.say("curl localhost:%s/orders --json '{\"id\":\"5\",\"card\":\"visa\",\"cents\":500}'", port);
 		this.console.say("curl localhost:%s/orders/5", port);

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongFunction;
 
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.springframework.context.annotation.Profile;
@@ -102,21 +103,29 @@ final class WebhookStory {
 
 	/** Keeps the page busy until the thread is interrupted, or the process ends. */
 	void invite() throws InterruptedException {
-		this.console.title("Your turn: pause a customer");
-		this.console.unwrapped("Open " + this.addresses.page("tenants", WebhookQueue.ID));
-		this.console.say("Press \"Pause\" in the row of a customer, and watch its backlog grow while the others "
+		this.console.title("Your turn: pause " + WebhookQueue.BROKEN);
+		this.console.unwrapped("Open " + this.addresses.page("tenants", WebhookQueue.ID) + "/" + WebhookQueue.BROKEN);
+		this.console.say("Press \"Pause\" in the customer's row, and watch its backlog grow while the others "
 				+ "continue. Then press \"Resume\". Ctrl+C ends the demo.");
 		while (true) {
-			sendToOthers();
+			sendForOneTick((event) -> (event % CUSTOMERS == 0) ? WebhookQueue.BROKEN : other(event));
 		}
 	}
 
 	private void sendToOthers() throws InterruptedException {
+		sendForOneTick(WebhookStory::other);
+	}
+
+	private static String other(long event) {
+		return "customer-" + (1 + event % (CUSTOMERS - 1));
+	}
+
+	private void sendForOneTick(LongFunction<String> customers) throws InterruptedException {
 		Timetable timetable = Timetable.fromNow(this.demo.rate());
 		long count = timetable.firstFrom(timetable.startNanos() + this.demo.tick().toNanos());
 		for (long event = 0; event < count; event++) {
 			TimeUnit.NANOSECONDS.sleep(timetable.dueNanos(event) - System.nanoTime());
-			send("customer-" + (1 + event % (CUSTOMERS - 1)));
+			send(customers.apply(event));
 		}
 	}
 
