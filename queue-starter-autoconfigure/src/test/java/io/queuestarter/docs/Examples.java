@@ -102,7 +102,8 @@ final class Examples {
 		for (Path page : pages()) {
 			Matcher block = BLOCK.matcher(part.apply(page, Files.readString(page)));
 			while (block.find()) {
-				if (block.group(2).equals("java") && block.group(1) == null) {
+				// Whole files belong to "Get started", which .ci/quick-start follows.
+				if (block.group(2).equals("java") && block.group(1) == null && !block.group(3).startsWith("package ")) {
 					examples.add(new Example(page.getFileName().toString().replaceAll("\\W", "_") + examples.size(),
 							block.group(3).replace("{ ... }", "{ }")));
 				}
