@@ -3,7 +3,6 @@ package io.queuestarter.internal.actuate.command;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -119,8 +118,7 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 		long offset = Long.parseLong(target.substring(target.lastIndexOf('@') + 1));
 		Duration timeout = this.browser.settings().timeout();
 		ConsumerRecord<byte[], byte[]> named = read(queue, partition, offset);
-		KeyQuestion question = (named != null)
-				? KeyQuestion.Named.of(Keys.saltOf(queue), Collections.singleton(named.key()).stream())
+		KeyQuestion question = (named != null) ? KeyQuestion.Named.of(Keys.saltOf(queue), named)
 				: new KeyQuestion.At(new KeyPlace(partition, offset));
 		Group group = reportsOn(queue, partition + "@" + offset, question);
 		List<KeyStatus> listed = group.keys((keys) -> keys.covers(question) ? keys.answer(question) : keys.listed())

@@ -74,9 +74,9 @@ public final class ActionCounts {
 				}
 			}
 		}
-		this.tallies.values()
-			.removeIf((tally) -> tally.leftNanos != null && (this.tallies.size() > ids.size() + MAX_PAST
-					|| now - tally.leftNanos >= KeyCommands.SHOWN_FOR.toNanos()));
+		Collection<Tally> all = this.tallies.values();
+		all.removeIf((tally) -> tally.leftNanos != null
+				&& (all.size() > ids.size() + MAX_PAST || now - tally.leftNanos >= KeyCommands.SHOWN_FOR.toNanos()));
 	}
 
 	@GuardedBy("this")

@@ -42,8 +42,8 @@ public record ActionReport(Map<String, Count> counts, List<Done> done) {
 
 		/** The command as it was stored, or nothing if the report is damaged. */
 		public Stream<Command> command() {
-			return Stream.ofNullable(KeyCommand.parse(this.text))
-				.map((command) -> command.command(this.since, this.by, this.reason));
+			KeyCommand command = KeyCommand.parse(this.text);
+			return (command != null) ? Stream.of(command.command(this.since, this.by, this.reason)) : Stream.empty();
 		}
 
 	}

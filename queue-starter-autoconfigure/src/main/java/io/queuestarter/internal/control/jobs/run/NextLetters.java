@@ -10,7 +10,6 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import io.queuestarter.internal.base.clock.Deadline;
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.control.browse.scan.DeadLetter;
-import io.queuestarter.internal.control.jobs.model.Job;
 
 /**
  * Lines up the records of a job's feed, and reserves the letters among them that the job

@@ -5,6 +5,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Stream;
 
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.Digests;
@@ -66,9 +67,14 @@ public sealed interface KeyQuestion {
 
 		private static final int ID_BYTES = 8;
 
-		/** For keys as they are stored; null stands for the records without a key. */
-		public static Named of(String salt, Stream<byte @Nullable []> keys) {
+		/** For keys as they are stored. */
+		public static Named of(String salt, Stream<byte[]> keys) {
 			return new Named(salt, keys.map((key) -> idOf(salt, Digests.ofKey(key))).toList());
+		}
+
+		/** For the key of a record, which may have none. */
+		public static Named of(String salt, ConsumerRecord<byte[], byte[]> record) {
+			return new Named(salt, List.of(idOf(salt, Digests.ofKey(record.key()))));
 		}
 
 		/** The id of the key with a {@link Digests#ofKey digest}. */

@@ -120,8 +120,8 @@ public final class KeyWatch {
 		Map<LaneKey, Pace> nextPaces = new HashMap<>();
 		Function<Backlog, Stream<KeyView>> describe = (backlog) -> {
 			Pace pace = nextPaces.computeIfAbsent(backlog.id, (id) -> backlog.pace(before.get(id), now));
-			return Stream.ofNullable(OpenRecord.of(backlog.first, this.time))
-				.map((first) -> backlog.view(first, pace, partlyRead, now));
+			OpenRecord first = OpenRecord.of(backlog.first, this.time);
+			return (first != null) ? Stream.of(backlog.view(first, pace, partlyRead, now)) : Stream.empty();
 		};
 		List<Backlog> known = all.stream().filter((backlog) -> backlog.waits(now) || backlog.isOld(now)).toList();
 		List<Backlog> backlogs = known.stream().filter((backlog) -> backlog.waits(now)).toList();

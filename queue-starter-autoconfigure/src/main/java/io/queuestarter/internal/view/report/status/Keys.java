@@ -8,7 +8,6 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.consumer.snapshot.KeyFigures;
-import io.queuestarter.internal.engine.consumer.snapshot.KeyPlace;
 import io.queuestarter.internal.engine.consumer.snapshot.KeyQuestion;
 import io.queuestarter.internal.engine.queue.Queue;
 
