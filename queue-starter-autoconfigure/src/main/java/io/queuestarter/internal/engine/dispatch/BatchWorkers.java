@@ -5,6 +5,8 @@ import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.locks.Condition;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * The loop that the worker threads of a {@link Dispatcher} run if the handler takes
  * batches. Tasks of regular queues, which hold first attempts, share batches. So do the
@@ -14,7 +16,8 @@ import java.util.concurrent.locks.Condition;
 /*
  * A worker takes the waiting tasks, up to the batch size, and then lingers for more, like
  * a Kafka producer with linger.ms. Tasks that arrive meanwhile should join its batch.
- * Therefore no other worker starts for them or takes them until the batch is full.
+ * Therefore no other batch of regular tasks begins until this one is full. Batches that
+ * lingered side by side could share all slots, and each would wait for those of the others.
  *
  * Each task occupies its own slot. Slots of tasks that finish with their worker are
  * released together. If they were released one by one, the next batches would have one
@@ -33,8 +36,8 @@ final class BatchWorkers<T> {
 	/** Signalled when tasks arrive or slots become free. */
 	private final Condition tasksOrSlotsAvailable;
 
-	/** Number of tasks that lingering workers can still add to their batches. */
-	private int lingeringCapacity;
+	/** Whether a worker waits for more tasks for its batch. */
+	private boolean isLingering;
 
 	/** Number of further batches that may run now. */
 	private int permits;
@@ -59,19 +62,18 @@ final class BatchWorkers<T> {
 	}
 
 	/**
-	 * Number of workers needed for the waiting tasks that do not fit into lingering
-	 * batches.
+	 * Number of workers needed for the waiting tasks.
 	 * @param alone waiting tasks that need a worker each
 	 * @param together waiting tasks that can share batches
 	 */
 	int workersNeeded(int alone, int together, int freeSlots) {
-		int left = Math.min(freeSlots, Math.max(0, together - this.lingeringCapacity));
+		int left = this.isLingering ? 0 : Math.min(freeSlots, together);
 		return Math.min(Math.min(freeSlots, this.permits), alone + (left + this.size - 1) / this.size);
 	}
 
-	/** Wakes lingering workers. */
+	/** Wakes the lingering worker. */
 	void signal() {
-		if (this.lingeringCapacity > 0) {
+		if (this.isLingering) {
 			this.tasksOrSlotsAvailable.signalAll();
 		}
 	}
@@ -120,8 +122,7 @@ final class BatchWorkers<T> {
 			ended.forEach((run) -> this.dispatcher.free(run.slot()));
 			// A worker that has just run a batch returns its permit.
 			this.permits += isNew ? 0 : 1;
-			TaskQueue<T> queue = (this.permits > 0 && this.dispatcher.mayCall())
-					? this.dispatcher.waitingTasks.nextForNewBatch(this.lingeringCapacity) : null;
+			TaskQueue<T> queue = (this.permits > 0 && this.dispatcher.mayCall()) ? nextQueue() : null;
 			if (queue != null) {
 				this.permits--;
 				this.dispatcher.workers.callBegins();
@@ -133,7 +134,7 @@ final class BatchWorkers<T> {
 					take(queue, batch);
 				}
 				lingers = queue.regular && shouldLinger(batch, this.lingerNanos);
-				this.lingeringCapacity += lingers ? this.size - batch.size() : 0;
+				this.isLingering |= lingers;
 			}
 			workersToStart = this.dispatcher.reserveWorkers();
 		}
@@ -145,6 +146,11 @@ final class BatchWorkers<T> {
 			linger(batch);
 		}
 		return batch;
+	}
+
+	/** The queue whose turn it is to begin a batch. */
+	private @Nullable TaskQueue<T> nextQueue() {
+		return this.isLingering ? this.dispatcher.waitingTasks.next(false) : this.dispatcher.waitingTasks.next();
 	}
 
 	/** Waits for more tasks until the batch is full or the linger time is over. */
@@ -163,7 +169,7 @@ final class BatchWorkers<T> {
 					lowMarkReached |= fill(batch);
 				}
 				waits = shouldLinger(batch, left);
-				this.lingeringCapacity -= (waits ? batch.size() : this.size) - before;
+				this.isLingering = waits;
 				workersToStart = this.dispatcher.reserveWorkers();
 			}
 			finally {

@@ -102,15 +102,6 @@ abstract sealed class WaitingTasks<T> permits QueuesInTurn, TenantsInTurn {
 	/** Takes a task of the queue whose turn it is. */
 	abstract T take(TaskQueue<T> queue);
 
-	/**
-	 * Next queue in turn for a new batch. Regular queues are skipped if all their tasks
-	 * fit into batches that are still waiting to be filled.
-	 * @param lingeringCapacity number of tasks that those batches can still take
-	 */
-	final @Nullable TaskQueue<T> nextForNewBatch(int lingeringCapacity) {
-		return (startable(true) > lingeringCapacity) ? next() : next(false);
-	}
-
 	/** Number of regular or of secondary tasks that may take a free slot. */
 	int startable(boolean ofRegular) {
 		return ofRegular ? this.regular : this.waiting - this.regular;

@@ -211,6 +211,32 @@ class DispatcherBatchTests {
 		}
 	}
 
+	/** Batches that lingered side by side could wait for each other's slots. */
+	@Test
+	void slotsThatBecomeFreeGoToTheBatchThatLingers() {
+		List<List<String>> batches = Collections.synchronizedList(new ArrayList<>());
+		AtomicReference<Dispatcher<String>> current = new AtomicReference<>();
+		ExecutorService threads = Executors.newCachedThreadPool();
+		try {
+			current.set(new Dispatcher<>(4, 0, threads, (task, slot) -> true, () -> {
+			}, null, new Batching<>(3, TimeUnit.MINUTES.toNanos(5), (batch) -> {
+				if (batches.isEmpty()) {
+					awaitInFlight(current.get(), 4);
+				}
+				batches.add(batch.stream().map(TaskInSlot::task).toList());
+				return batch;
+			}, Integer.MAX_VALUE), null));
+
+			current.get().open(0).submit(tasks("a", 9));
+
+			Awaitility.await().until(() -> batches.size() >= 2);
+			assertThat(batches.get(1)).containsExactly("a3", "a4", "a5");
+		}
+		finally {
+			threads.shutdownNow();
+		}
+	}
+
 	@Test
 	void stopEndsTheLinger() throws InterruptedException {
 		CountDownLatch ran = new CountDownLatch(1);
