@@ -151,6 +151,11 @@ final class ClusterProducers implements CopyProducers {
 			properties.merge(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, COPY_TIMEOUT_MILLIS,
 					(usual, copy) -> Math.max((Integer) usual, (Integer) copy));
 		}
+		// In an ordered queue, the next record of a key waits for each copy. Copies that
+		// arrive during a request still share the next one.
+		if (this.purpose == Purpose.COPIES) {
+			properties.put(ProducerConfig.LINGER_MS_CONFIG, 0);
+		}
 		// The topics of a job exist already, so its requests may overlap.
 		if (this.purpose == Purpose.JOBS && isIdempotent) {
 			properties.remove(ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION);
