@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * A worker takes the waiting tasks, up to the batch size, and then lingers for more, like
  * a Kafka producer with linger.ms. Tasks that arrive meanwhile should join its batch.
  * Therefore no other batch of regular tasks begins until this one is full. Batches that
- * lingered side by side could share all slots, and each would wait for those of the others.
+ * lingered side by side could share all slots, and each would wait for those of the
+ * others.
  *
  * Each task occupies its own slot. Slots of tasks that finish with their worker are
  * released together. If they were released one by one, the next batches would have one
