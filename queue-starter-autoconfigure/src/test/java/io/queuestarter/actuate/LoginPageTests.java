@@ -94,7 +94,10 @@ class LoginPageTests extends BrowserVisits {
 				button(page, "Edit and replay").click();
 				page.getByLabel("New payload").fill("mended");
 				page.context().clearCookies();
-				button(page, "Show the plan").click();
+				// A request for a password would make the browser show its own prompt.
+				assertThat(page.waitForResponse("**/queue*/**", button(page, "Show the plan")::click)
+					.headerValue("WWW-Authenticate")).satisfiesAnyOf((header) -> assertThat(header).isNull(),
+							(header) -> assertThat(header).startsWith("Bearer"));
 				PlaywrightAssertions.assertThat(page.locator("#expired")).containsText("Your session has expired.");
 				PlaywrightAssertions.assertThat(page.getByLabel("Access token")).hasCount(0);
 				look(page, "expired");
@@ -233,6 +236,7 @@ class LoginPageTests extends BrowserVisits {
 					.anyRequest()
 					.authenticated())
 				.formLogin(Customizer.withDefaults())
+				.httpBasic(Customizer.withDefaults())
 				.csrf((csrf) -> csrf.csrfTokenRepository(new CookieCsrfTokenRepository()))
 				.oauth2ResourceServer((server) -> server.opaqueToken((tokens) -> tokens.introspector((token) -> {
 					throw new BadOpaqueTokenException("Unknown");

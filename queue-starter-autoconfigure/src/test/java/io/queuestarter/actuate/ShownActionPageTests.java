@@ -193,12 +193,17 @@ class ShownActionPageTests extends BrowserVisits {
 			}
 			link(page, "Next failing keys").click();
 			PlaywrightAssertions.assertThat(names).hasCount(4);
-			String last = names.last().textContent();
-			assertThat(first).doesNotContain(last);
-			buttonInRow(page, 3, "Skip").click();
+			List<String> rest = names.allTextContents();
+			String last = rest.get(1);
+			assertThat(first).doesNotContainAnyElementsOf(rest);
+			buttonInRow(page, 1, "Skip").click();
 			look(page, "key-dialog");
 			page.getByLabel("Reason, for").fill("INC-7");
-			confirm(page, "Skip");
+			page.keyboard().press("Enter");
+			// The rows below keep their places, and so does the focus.
+			PlaywrightAssertions.assertThat(rows(page, "Keys").nth(1)).hasText("No longer listed");
+			PlaywrightAssertions.assertThat(rows(page, "Keys").nth(1)).isFocused();
+			PlaywrightAssertions.assertThat(rows(page, "Keys").nth(2).locator(".name")).hasText(rest.get(2));
 			RigService.patiently().until(() -> this.bank.booked.contains(last + " third"));
 			assertThat(this.bank.booked).filteredOn((entry) -> entry.startsWith("acct-"))
 				.containsExactly(last + " second", last + " third");

@@ -1,7 +1,7 @@
 // Calls the actuator endpoints beside this page, and explains their errors.
 
 import { withCsrfToken } from './csrf.js';
-import { offerLogin, withLogin } from './login.js';
+import { NO_PROMPT, offerLogin, withLogin } from './login.js';
 import { textOf } from './problems.js';
 
 // The second type asks an instance of release 7 behind the same balancer for the documented JSON.
@@ -120,8 +120,7 @@ async function post(parts, body, options) {
  * @returns {Promise<{ status: number, missing?: string }>} its status, and what the endpoint says if a role is missing
  */
 export async function tryAction(parts) {
-  // With this header, Spring Security asks for no password if it refuses.
-  const response = await post(parts, { action: 'check' }, { headers: { ...JSON_BODY, 'X-Requested-With': 'XMLHttpRequest' } });
+  const response = await post(parts, { action: 'check' }, { headers: { ...JSON_BODY, ...NO_PROMPT } });
   /** @type {Partial<Problem>} */
   const problem = response.status === 403 ? await response.json().catch(() => ({})) : {};
   return { status: response.type === 'opaqueredirect' ? 401 : response.status, missing: problem.type === 'queue/role-missing' ? problem.hint ?? undefined : undefined };

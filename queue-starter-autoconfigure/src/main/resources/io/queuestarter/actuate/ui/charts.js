@@ -42,7 +42,7 @@ function chart({ title, format, lines }) {
   }, [[], ...lines.map(() => [])], area);
 
   /**
-   * Shows the values under the pointer, or else the latest.
+   * Shows the values under the pointer, or else the latest. They have their time, because a sample is up to ten seconds older than the figures above.
    * @param {uPlot} drawn
    */
   function read({ cursor, data }) {
@@ -52,7 +52,7 @@ function chart({ title, format, lines }) {
       const key = h('span', { className: 'key' });
       key.style.background = `var(${paint})`;
       return [key, `${label}: ${typeof value === 'number' ? format(value) : 'no sample'}`];
-    }));
+    }), index >= 0 ? ` (${time(new Date(data[0][index] * 1000).toISOString())})` : '');
   }
 
   /**

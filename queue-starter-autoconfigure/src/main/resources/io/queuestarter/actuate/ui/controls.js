@@ -110,6 +110,7 @@ function understood(id, limit, input, confirm) {
   input.oninput = async () => {
     const typed = input.value;
     confirm.disabled = true;
+    Object.assign(line, { textContent: 'Checking the value. You can confirm it in a moment.', className: '' });
     await new Promise((resolve) => setTimeout(resolve, TYPING));
     const answer = typed === input.value && await get(['queues', id, limit.setting, 'preview'], { value: typed })
       .then(({ value }) => ({ text: `Understood as ${valueOf(limit, value)}. Now: ${valueOf(limit, limit.value)}.`, isValid: true }),

@@ -49,13 +49,13 @@ export const quiet = (...children) => h('p', { className: 'quiet' }, children);
 /**
  * A table. The name of a column of numbers starts with '#'.
  * @param {string} caption
- * @param {string[]} all its columns; a last one named 'Control' is left out if it is empty
+ * @param {string[]} names of its columns; a last one named 'Control' is left out if it is empty
  * @param {Content[][]} rows
  * @param {string} empty shown instead of a table without rows
- * @param {string[]} ids of the rows. A row with an id never gets lower than it was, so that those below it stay put
+ * @param {string[]} ids of the rows. With them, the rows below one stay put if it shrinks or leaves
  */
-export function table(caption, all, rows, empty = '', ids = []) {
-  const columns = all.at(-1) === 'Control' && !rows.some((row) => row[all.length - 1]) ? all.slice(0, -1) : all;
+export function table(caption, names, rows, empty = '', ids = []) {
+  const columns = names.at(-1) === 'Control' && !rows.some((row) => row[names.length - 1]) ? names.slice(0, -1) : names;
   if (rows.length === 0) {
     return quiet(empty);
   }
@@ -66,8 +66,29 @@ export function table(caption, all, rows, empty = '', ids = []) {
     cell.dataset.column = column.replace('#', '');
     return cell;
   })));
-  ids.forEach((id, index) => keepHeight(Object.assign(body[index], { id: `${caption}-${id}` })));
-  return h('div', { className: 'table' }, h('table', { ariaLabel: caption }, h('thead', {}, h('tr', {}, head)), h('tbody', {}, body)));
+  ids.forEach((id, index) => body[index].id = `${caption}-${id}`);
+  const all = withGaps(body, columns.length);
+  all.forEach(keepHeight);
+  return h('div', { className: 'table' }, h('table', { ariaLabel: caption }, h('thead', {}, h('tr', {}, head)), h('tbody', {}, all)));
+}
+
+/**
+ * While the user works in a table, a row that has left leaves a gap. Otherwise the next row's buttons would move under the pointer.
+ * @param {HTMLElement[]} rows
+ * @param {number} width in columns
+ */
+function withGaps(rows, width) {
+  const old = rows.map(({ id }) => document.getElementById(id));
+  if (!old.find(Boolean)?.parentElement?.matches(':hover, :has(:focus-visible), body:has(dialog) *')) {
+    return rows;
+  }
+  return rows.flatMap((row, index) => {
+    const gaps = [];
+    for (let above = old[index]?.previousElementSibling; above && !old.some((kept) => kept === above); above = above.previousElementSibling) {
+      gaps.unshift(h('tr', { id: above.id }, h('td', { colSpan: width, className: 'quiet' }, 'No longer listed')));
+    }
+    return [...gaps, row];
+  });
 }
 
 /** @param {HTMLElement} row a replacement for the one with its id */

@@ -12,6 +12,12 @@ let hadSession = false;
 /** @type {Promise<boolean> | undefined} */
 let isPageOpenForTokens;
 
+/**
+ * With this header, Spring Security asks for no password if it refuses. The browser's prompt would hide that a session has expired.
+ * The first request must go without it, because a browser sends its password to a new path only when it is asked.
+ */
+export const NO_PROMPT = { 'X-Requested-With': 'XMLHttpRequest' };
+
 const EXPIRED = 'Your session has expired.';
 
 /**
@@ -21,7 +27,7 @@ const EXPIRED = 'Your session has expired.';
  */
 export async function withLogin(send) {
   const used = token;
-  const response = await send(used ? { Authorization: 'Bearer ' + used } : {});
+  const response = await send(used ? { Authorization: 'Bearer ' + used } : hadSession ? NO_PROMPT : {});
   if (response.ok && !used) {
     hadSession = true;
     document.getElementById('expired')?.remove();

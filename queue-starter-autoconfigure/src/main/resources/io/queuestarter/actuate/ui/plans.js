@@ -56,6 +56,7 @@ export const preview = (wanted, parent, started, restoreFocus = markFocus()) => 
     parent.replaceChildren();
     restoreFocus();
   };
+  const onkeydown = (/** @type {KeyboardEvent} */ { key }) => key === 'Escape' ? close() : undefined;
   const progress = h('div', {}, h('p', {}, 'Counting ...'));
   show(parent, h('div', { className: 'panel' }, progress, h('button', { onclick: close }, 'Cancel')));
   const goesFirst = request.action !== 'purge' && await isOrdered(id);
@@ -80,7 +81,7 @@ export const preview = (wanted, parent, started, restoreFocus = markFocus()) => 
   } }, text);
   const overrule = [skipped.max_merges > 0 && planWith('ignoreMaxMerges', 'Ignore the limit this time'), skipped.superseded > 0 && planWith('includeSuperseded', 'Include superseded letters')];
   if (count === 0) {
-    show(parent, h('form', { className: 'panel', ariaLabel: 'Plan' }, h('p', {}, h('strong', {}, `Nothing to ${plain(name)}`), ` (${chosen}).`, matched === 0 && ' No unresolved dead letter matches.'), staying(skipped), overrule, cancel));
+    show(parent, h('form', { className: 'panel', ariaLabel: 'Plan', onkeydown }, h('p', {}, h('strong', {}, `Nothing to ${plain(name)}`), ` (${chosen}).`, matched === 0 && ' No unresolved dead letter matches.'), staying(skipped), overrule, cancel));
     cancel.focus();
     return '';
   }
@@ -108,7 +109,7 @@ export const preview = (wanted, parent, started, restoreFocus = markFocus()) => 
     started(job);
     return '';
   };
-  show(parent, h('form', { className: 'panel', ariaLabel: 'Plan', onsubmit: (event) => {
+  show(parent, h('form', { className: 'panel', ariaLabel: 'Plan', onkeydown, onsubmit: (event) => {
     event.preventDefault();
     if (!button.ariaDisabled) {
       act(start);
@@ -117,7 +118,7 @@ export const preview = (wanted, parent, started, restoreFocus = markFocus()) => 
   planned.warning && h('p', { id: 'plan-warning', className: 'bad' }, inPageWords(planned.warning)),
   request.includeSuperseded && h('p', { className: 'bad' }, 'This includes superseded letters. They may overwrite newer changes of their keys.'),
   h('p', {}, h('strong', {}, `${name} ${some(count, 'dead letter')}`), ` of queue ${id} (${chosen}). `, effect.replace('{}', them),
-    action === 'purge' && (planned.deletes ? ` Kafka erases ${them}.` : ` The topic keeps ${them} until its retention ends.`),
+    action === 'purge' && (planned.deletes ? ` Kafka erases ${them}.` : ` Kafka does not erase ${them} yet.`),
     tryFirst),
   goesFirst && h('p', {}, 'Each letter runs before the waiting records of its key.', stores && ' The queue is paused, so the job only stores the letters. Resume the queue when the job has ended.'),
   staying(skipped), old > 0 && h('p', { className: 'bad' }, `${number(old)} so old that other services may have forgotten their idempotency keys.`),

@@ -4,7 +4,7 @@ import { readable } from './words.js';
 
 /** @type {Record<string, string>} the label of each parameter */
 const FIELDS = { from: 'Since', to: 'Before', offsets: 'Dead letters', kind: 'Exception', exception: 'Exception', reason: 'Reason', deadLetterReason: 'Reason', key: 'Key',
-  contains: 'Text', header: 'Header', record: 'Id, or position', value: 'New value', headers: 'Headers to change', rate: 'Letters a second', duration: 'Duration', name: 'Name', tenant: 'Tenant' };
+  contains: 'Text', header: 'Header', record: 'Id, or position', headers: 'Headers to change', rate: 'Letters a second', duration: 'Duration', name: 'Name', tenant: 'Tenant' };
 
 /** @type {Record<string, string>} */
 const BUTTONS = { 'skip-key': 'Skip the key', 'dead-letter-key': 'Dead-letter the key', 'skip-failing-keys': 'Skip all failing keys',
@@ -24,8 +24,9 @@ export const inPageWords = (text) => readable(text.split(/(?<=\.) /).filter((sen
 
 /** @param {Partial<Problem>} problem */
 function invalid({ parameter, detail = '', hint, allowed }) {
-  const label = FIELDS[parameter ?? ''];
-  const said = label ? detail.replace(`'${parameter}'`, `"${label}"`) : detail;
+  // Each form has its own label for a value.
+  const label = parameter === 'value' ? 'The new value' : parameter && parameter in FIELDS && `"${FIELDS[parameter]}"`;
+  const said = label ? detail.replace(`'${parameter}'`, label) : detail;
   const choices = (allowed ?? []).filter((choice) => !/^'configured'|omit /.test(choice)).map(inPageWords);
   // The page has converted these two from the local time. Other values stay as they were typed.
   return [parameter === 'from' || parameter === 'to' ? readable(said) : said, hint, choices.length > 0 && `Allowed: ${choices.join('; ')}.`];
@@ -39,5 +40,5 @@ export function textOf(problem) {
   }
   const parts = type === 'queue/invalid-parameter' ? invalid(problem)
     : [inPageWords(detail) || (type === 'queue/unknown-plan' ? 'The plan has expired.' : detail), HINTS[type] ?? inPageWords(hint ?? '')];
-  return parts.filter(Boolean).join(' ');
+  return parts.filter(Boolean).map((part) => String(part).replace(/(?<![.?])$/, '.')).join(' ');
 }

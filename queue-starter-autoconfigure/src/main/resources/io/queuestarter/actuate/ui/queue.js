@@ -54,7 +54,7 @@ function figures({ pauses, all: { partitions }, summary: { id, writesLetters, al
     figure('Running', number(load.inFlight), `of ${some(load.limit, 'slot')}`),
     figure('In side topics', number(load.moved), 'of the backlog'),
     figure('Scheduled', h('a', { href: link('scheduled', id), id: 'scheduled' }, number(load.scheduled)), 'for later'),
-    writesLetters === false ? figure('Dead letters', 'off', 'no dead-letter topic') : figure('Dead letters', letters, typeof deadLetters === 'number' ? 'unresolved' : 'not counted yet'));
+    writesLetters === false ? figure('Dead letters', 'off', 'no dead-letter topic') : figure('Dead letters', letters, typeof deadLetters === 'number' ? 'unresolved at the last count' : 'not counted yet'));
 }
 
 /** @param {QueueDetail} detail */
@@ -124,7 +124,7 @@ function partitionRow(id, { name, instance, silent, progress, side }, committed)
   const rest = unfinished - outstanding;
   const held = isHeld(progress);
   return [[h('a', { href: link('queue', id, name), id: 'partition-' + name, className: 'name' }, name), paused && quiet('paused'), deferredKeys > 0 && quiet(some(deferredKeys, 'deferred key'))], [instance, silent && h('p', { className: 'bad' }, 'silent; these figures are old')],
-    unfinished === 0 ? quiet('all finished') : bar(`${number(finished)} finished, ${number(outstanding)} unfinished, ${number(rest)} not read`, [[held ? 'failed' : 'busy', outstanding], ['done', finished], ['rest', rest]]),
+    unfinished === 0 ? quiet(side.some((each) => each.unfinished > 0) ? 'the rest is in side topics' : 'all finished') : bar(`${number(finished)} finished, ${number(outstanding)} unfinished, ${number(rest)} not read`, [[held ? 'failed' : 'busy', outstanding], ['done', finished], ['rest', rest]]),
     number(unfinished), moved, first ? describe(first, name) : delayedUntil && 'Waits until ' + time(delayedUntil)];
 }
 

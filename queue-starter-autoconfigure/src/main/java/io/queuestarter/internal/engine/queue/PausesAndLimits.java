@@ -130,7 +130,7 @@ public final class PausesAndLimits {
 	}
 
 	/** Pauses of consumers that do not reach their group. */
-	LocalPauses cutOff() {
+	public LocalPauses cutOff() {
 		return this.cutOff;
 	}
 

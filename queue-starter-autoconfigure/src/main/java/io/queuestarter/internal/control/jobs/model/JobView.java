@@ -97,14 +97,14 @@ public record JobView(String id, String queue, JobAction action, JobStatus statu
 		return with(conditions, this.status, this.ended, this.lastError);
 	}
 
-	/** Returns a copy with another filter, status, end time and last error. */
+	/** Returns a copy with another filter, status, end time and last error. An ended job waits for nothing. */
 	public JobView with(Map<String, Object> shownFilter, JobStatus newStatus, @Nullable Instant newEnd,
 			@Nullable String newError) {
 		return new JobView(this.id, this.queue, this.action, newStatus, this.by, this.reason, shownFilter, this.target,
 				this.edited, this.rate, this.max, this.instance, this.created, this.started, newEnd, this.snapshotEnd,
 				this.position, this.toScan, this.scanned, this.planned, this.finished, this.moved, this.notDeleted,
 				this.failedAgain, this.skipped, this.skippedLetters, this.failed, this.inFlight, this.ratePerSecond,
-				this.eta, this.waitsFor, newError);
+				newStatus.isEnded() ? null : this.eta, newStatus.isEnded() ? null : this.waitsFor, newError);
 	}
 
 	/**

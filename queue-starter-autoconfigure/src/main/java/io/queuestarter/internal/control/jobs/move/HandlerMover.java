@@ -142,6 +142,9 @@ public final class HandlerMover implements Mover {
 			return null;
 		}
 		WaitReason reason = this.pending.get(0).delivery().waitsFor();
+		if (reason == WaitReason.PAUSE && !this.queue.pausesAndLimits().cutOff().targets().isEmpty()) {
+			return "the connection to Kafka, which this instance has lost";
+		}
 		return (reason != null) ? reason.text() : "the handler, which is still running";
 	}
 
