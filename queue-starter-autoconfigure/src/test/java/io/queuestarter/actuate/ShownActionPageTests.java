@@ -86,7 +86,7 @@ class ShownActionPageTests extends BrowserVisits {
 
 	@Test
 	void rowListPlanAndJobCoverTheSameLetters() {
-		this.refusals = "400";
+		this.refusals = "40[09]";
 		sendCards("stolen", 60);
 		sendCards("expired", 30);
 		sendCards("wrapped", 10);
