@@ -97,7 +97,10 @@ public record JobView(String id, String queue, JobAction action, JobStatus statu
 		return with(conditions, this.status, this.ended, this.lastError);
 	}
 
-	/** Returns a copy with another filter, status, end time and last error. An ended job waits for nothing. */
+	/**
+	 * Returns a copy with another filter, status, end time and last error. An ended job
+	 * waits for nothing.
+	 */
 	public JobView with(Map<String, Object> shownFilter, JobStatus newStatus, @Nullable Instant newEnd,
 			@Nullable String newError) {
 		return new JobView(this.id, this.queue, this.action, newStatus, this.by, this.reason, shownFilter, this.target,

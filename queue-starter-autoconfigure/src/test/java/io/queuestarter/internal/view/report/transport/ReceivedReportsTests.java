@@ -45,7 +45,7 @@ class ReceivedReportsTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "1, 1100, 1000", "100000, 40, 27" })
+	@CsvSource({ "1, 1100, 1000", "100000, 40, 16" })
 	void statusesAreLimitedInNumberAndSize(int length, int written, int kept) {
 		byte[] status = ReportText.write(ReportTextTests.status("x".repeat(length)));
 
