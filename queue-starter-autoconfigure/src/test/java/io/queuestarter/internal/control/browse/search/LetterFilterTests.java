@@ -234,8 +234,8 @@ class LetterFilterTests {
 	@Test
 	void unknownConditionIsRefusedWithThoseThereAre() {
 		assertThatExceptionOfType(InvalidParameterException.class).isThrownBy(() -> filter("excepton", "x"))
-			.satisfies((refusal) -> assertThat(refusal.getAllowed()).isEqualTo(List.of("exception", "reason", "header",
-					"key", "contains", "topic", "partition", "offsets", "from", "to", "lane")));
+			.satisfies((refusal) -> assertThat(refusal.getAllowed()).isEqualTo(List.of("exception", "kind", "reason",
+					"header", "key", "contains", "topic", "partition", "offsets", "from", "to", "lane")));
 	}
 
 	private static LetterFilter filter(String name, String value) {
