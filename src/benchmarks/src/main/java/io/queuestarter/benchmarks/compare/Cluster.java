@@ -7,16 +7,19 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntUnaryOperator;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
@@ -135,6 +138,19 @@ final class Cluster implements AutoCloseable {
 			}
 			throw ex;
 		}
+	}
+
+	/** Number of records in a topic; 0 if it does not exist. */
+	long size(String topic) {
+		if (!get(this.admin.listTopics().names()).contains(topic)) {
+			return 0;
+		}
+		Map<TopicPartition, OffsetSpec> ends = get(this.admin.describeTopics(List.of(topic)).allTopicNames()).values()
+			.stream()
+			.flatMap((description) -> description.partitions().stream())
+			.collect(Collectors.toMap((info) -> new TopicPartition(topic, info.partition()),
+					(info) -> OffsetSpec.latest()));
+		return get(this.admin.listOffsets(ends).all()).values().stream().mapToLong((end) -> end.offset()).sum();
 	}
 
 	/** Sum of a group's offsets. */
