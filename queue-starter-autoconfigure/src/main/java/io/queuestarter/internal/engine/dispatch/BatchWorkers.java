@@ -142,9 +142,18 @@ final class BatchWorkers<T> {
 		finally {
 			this.dispatcher.lock.unlock();
 		}
-		this.dispatcher.notifyAndStartWorkers(lowMarkReached, workersToStart);
-		if (lingers) {
-			linger(batch);
+		try {
+			this.dispatcher.notifyAndStartWorkers(lowMarkReached, workersToStart);
+			if (lingers) {
+				linger(batch);
+			}
+		}
+		catch (Throwable ex) {
+			// No other batch could begin if this one lingered for ever.
+			if (lingers) {
+				this.dispatcher.change(() -> this.isLingering = false);
+			}
+			throw ex;
 		}
 		return batch;
 	}

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import io.queuestarter.testkit.Seeds;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 /**
@@ -235,6 +236,26 @@ class DispatcherBatchTests {
 		finally {
 			threads.shutdownNow();
 		}
+	}
+
+	@Test
+	void errorThatEndsTheLingeringWorkerStopsNoLaterBatch() {
+		Dispatcher<String> dispatcher = new Dispatcher<>(10, 0, this.workers::add, (task, slot) -> true, () -> {
+			if (this.told++ == 0) {
+				throw new OutOfMemoryError("Expected");
+			}
+		}, null, new Batching<>(3, TimeUnit.MINUTES.toNanos(5), (batch) -> {
+			this.ran.add(batch.stream().map(TaskInSlot::task).toList());
+			return batch;
+		}, Integer.MAX_VALUE), null);
+		TaskQueue<String> queue = dispatcher.open(0);
+		queue.submit("a");
+		assertThatExceptionOfType(OutOfMemoryError.class).isThrownBy(this::work);
+
+		queue.submit(tasks("b", 3));
+		work();
+
+		assertThat(this.ran).contains(List.of("b0", "b1", "b2"));
 	}
 
 	@Test
