@@ -76,7 +76,7 @@ public final class QueueFigures {
 				: KeyFigures.NONE;
 	}
 
-	/** The same, with answers to the questions of operators. */
+	/** The keys that wait, and the keys that operators have asked for. */
 	public KeyFigures keys(List<KeyQuestion> questions) {
 		if (this.keys != null) {
 			this.keys.ask(questions);
@@ -117,7 +117,7 @@ public final class QueueFigures {
 				: new BacklogFigures(0, figures.secondsLeft(), longestWait().toMillis() / 1000.0);
 	}
 
-	/** The same without that age, which is slow to find. */
+	/** The backlog of {@code fresh-first}. It visits no record, so it is quick. */
 	public BacklogFigures oldRecords() {
 		return BacklogFigures.of(this.consumers.partitions(), this.time.now());
 	}

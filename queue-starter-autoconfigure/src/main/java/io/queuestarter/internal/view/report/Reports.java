@@ -282,7 +282,7 @@ public final class Reports implements AutoCloseable {
 		return withAnswers(queue, (status) -> !status.tenants().isReported() || status.tenants().covers(tenantId));
 	}
 
-	/** The same for a question about keys. */
+	/** Asks all instances for certain keys, and waits for their reports. */
 	public Group withKeys(Queue queue, KeyQuestion question) {
 		reporter(queue).want(question);
 		return withAnswers(queue, (status) -> status.keys().known() == null || status.keys().covers(question));

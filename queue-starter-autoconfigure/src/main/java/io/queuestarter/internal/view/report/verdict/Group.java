@@ -73,7 +73,7 @@ public record Group(List<Report> reports, @Nullable String problem) {
 		return keys(Keys::listed);
 	}
 
-	/** The same for other keys of their reports, such as the answers to a question. */
+	/** Selects keys from the fresh reports, each from its partition's owner. */
 	public List<OwnedKey> keys(Function<Keys, List<KeyStatus>> which) {
 		Map<String, Owned> owners = partitions();
 		return fresh().stream()
