@@ -6,8 +6,11 @@ import java.io.UncheckedIOException;
 import java.net.URISyntaxException;
 import java.net.URL;
 import java.net.URLClassLoader;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -102,12 +105,22 @@ public record Release(String name) {
 	}
 
 	/**
-	 * The class path of the tests with the latest release instead of this version. Each
-	 * JVM compiles it once from the git history.
+	 * The class path of the tests with the latest release instead of this version. The
+	 * first JVM that asks compiles it from the git history.
 	 */
 	static synchronized String latestClassPath() throws IOException, InterruptedException, URISyntaxException {
 		if (latestClassPath == null) {
-			latestClassPath = LATEST.build(Files.createTempDirectory(Path.of("target").toAbsolutePath(), "release-"));
+			Path folder = Files.createDirectories(Path.of("target", "release-" + LATEST.name).toAbsolutePath());
+			Path built = folder.resolve("built");
+			String path = classPathWith(folder.resolve("resources"));
+			try (FileChannel lock = FileChannel.open(folder.resolve("lock"), StandardOpenOption.CREATE,
+					StandardOpenOption.WRITE); FileLock _ = lock.lock()) {
+				if (!Files.exists(built)) {
+					LATEST.build(folder, path);
+					Files.createFile(built);
+				}
+			}
+			latestClassPath = path;
 		}
 		return latestClassPath;
 	}
@@ -121,7 +134,17 @@ public record Release(String name) {
 		return new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
 	}
 
-	private String build(Path folder) throws IOException, InterruptedException, URISyntaxException {
+	private static String classPathWith(Path classes) throws URISyntaxException {
+		Path current = Path.of(QueueListener.class.getProtectionDomain().getCodeSource().getLocation().toURI());
+		List<String> entries = new ArrayList<>(
+				List.of(System.getProperty("java.class.path").split(File.pathSeparator)));
+		assertThat(entries.removeIf((entry) -> Path.of(entry).equals(current))).isTrue();
+		// The release comes first, in case this version has several folders of classes.
+		entries.addFirst(classes.toString());
+		return String.join(File.pathSeparator, entries);
+	}
+
+	private void build(Path folder, String path) throws IOException, InterruptedException {
 		String archive = folder.resolve("main.tar").toString();
 		boolean isInHistory = run("git", "cat-file", "-e", this.name) == 0;
 		String lack = "The git history lacks " + this.name + "; run git fetch --unshallow";
@@ -132,14 +155,6 @@ public record Release(String name) {
 			.isZero();
 		assertThat(run("tar", "-xf", archive, "-C", folder.toString())).isZero();
 		String classes = folder.resolve("resources").toString();
-		String current = Path.of(QueueListener.class.getProtectionDomain().getCodeSource().getLocation().toURI())
-			.toString();
-		List<String> entries = new ArrayList<>(
-				List.of(System.getProperty("java.class.path").split(File.pathSeparator)));
-		assertThat(entries.removeIf((entry) -> Path.of(entry).equals(Path.of(current)))).isTrue();
-		// The release comes first, in case this version has several folders of classes.
-		entries.addFirst(classes);
-		String path = String.join(File.pathSeparator, entries);
 		try (Stream<Path> files = Files.walk(folder)) {
 			String[] arguments = Stream
 				.concat(Stream.of("-proc:none", "-parameters", "-nowarn", "-cp", path, "-d", classes),
@@ -147,7 +162,6 @@ public record Release(String name) {
 				.toArray(String[]::new);
 			assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments)).isZero();
 		}
-		return path;
 	}
 
 	private static int run(String... command) throws IOException, InterruptedException {
