@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.clients.admin.AdminClientConfig;
@@ -91,6 +92,14 @@ public final class ClientProperties {
 		Map<String, Object> properties = new HashMap<>(producer);
 		TUNING.stream().filter(listener::containsKey).forEach((name) -> properties.put(name, listener.get(name)));
 		return properties;
+	}
+
+	/** Whether the application has chosen a size that its producers' batches must fit. */
+	static boolean limitsBatches(Map<String, Object> properties) {
+		return Stream
+			.of(ProducerConfig.BATCH_SIZE_CONFIG, ProducerConfig.BUFFER_MEMORY_CONFIG,
+					ProducerConfig.MAX_REQUEST_SIZE_CONFIG)
+			.anyMatch(properties::containsKey);
 	}
 
 	/** The {@code security.protocol}; empty if it is not set. */

@@ -53,6 +53,18 @@ final class ClusterProducers implements CopyProducers {
 	/** Timeout of each request with which {@link #hasOutage} checks the cluster. */
 	private static final Duration OUTAGE_CHECK_TIMEOUT = Duration.ofSeconds(3);
 
+	/**
+	 * A request has one batch for each partition, and only one request is under way. So
+	 * where a write is slow, the size of a batch decides the pace.
+	 */
+	private static final int LARGE_BATCH_BYTES = (int) Math.min(512 * 1024, Runtime.getRuntime().maxMemory() / 2048);
+
+	/**
+	 * So many partitions get large batches, because even a batch with one record takes
+	 * its full size. With two batches each, that is a sixteenth of the heap at most.
+	 */
+	private static final int MAX_LARGE_BATCHES = 64;
+
 	private final KafkaUsers users;
 
 	private final Purpose purpose;
@@ -80,7 +92,7 @@ final class ClusterProducers implements CopyProducers {
 			writer = chooseWriter(topic);
 			this.writers.put(topic, writer);
 		}
-		Variant wanted = variant(writer.user(), compression);
+		Variant wanted = variant(writer.user(), compression, writer.largeBatches() > 0);
 		Producer<byte[], byte[]> producer = this.producers.get(wanted);
 		if (producer != null) {
 			return producer;
@@ -88,13 +100,13 @@ final class ClusterProducers implements CopyProducers {
 		// Close the producers whose settings the cluster has rejected meanwhile. An
 		// idempotent producer that was denied a producer id would ask for one again and
 		// again.
-		close((other) -> !other.equals(variant(other.user(), other.compression())));
+		close((other) -> !other.equals(variant(other.user(), other.compression(), other.hasLargeBatches())));
 		return this.producers.computeIfAbsent(wanted, this::create);
 	}
 
-	private Variant variant(KafkaUser user, Compression compression) {
+	private Variant variant(KafkaUser user, Compression compression, boolean hasLargeBatches) {
 		return new Variant(user, compression, user.isIdempotenceDenied(),
-				this.purpose == Purpose.REPORTS && !this.isGzipRefused);
+				this.purpose == Purpose.REPORTS && !this.isGzipRefused, hasLargeBatches);
 	}
 
 	/**
@@ -104,14 +116,38 @@ final class ClusterProducers implements CopyProducers {
 	private Writer chooseWriter(String topic) {
 		KafkaUser consumer = this.users.consumer();
 		TopicState state = consumer.topics().withDenialBackoff().state(topic);
-		Writer own = new Writer(consumer, state.allows(AclOperation.WRITE));
+		int largeBatches = takesLargeBatches(state, consumer) ? state.partitions().size() : 0;
+		Writer own = new Writer(consumer, state.allows(AclOperation.WRITE), largeBatches);
 		if (own.isAllowed() && !consumer.equals(this.deniedUsers.remove(topic))) {
 			return own;
 		}
 		return this.users.producer()
 			.filter((other) -> mayWrite(other, state))
-			.map((other) -> new Writer(other, true))
+			.map((other) -> new Writer(other, true, largeBatches))
 			.orElse(own);
+	}
+
+	/**
+	 * Whether a topic is known to accept large batches, and their memory is left. Older
+	 * clients would split a refused batch into batches of the same size for ever.
+	 */
+	private boolean takesLargeBatches(TopicState topic, KafkaUser user) {
+		int partitions = this.writers.values().stream().mapToInt(Writer::largeBatches).sum();
+		if (this.purpose != Purpose.COPIES || partitions + topic.partitions().size() > MAX_LARGE_BATCHES
+				|| ClientProperties.limitsBatches(user.properties())
+				|| ClientProperties.limitsBatches(this.users.producerProperties())) {
+			return false;
+		}
+		return setting(topic, user.topics().withDenialBackoff(), TopicConfig.MAX_MESSAGE_BYTES_CONFIG)
+			.orElse(0) >= LARGE_BATCH_BYTES;
+	}
+
+	/** A number among the settings of a topic, unless it may not be read. */
+	private static Optional<Integer> setting(TopicState topic, TopicAdmin admin, String name) {
+		return Optional.ofNullable(admin.configs(List.of(topic)).get(topic.name()))
+			.map((config) -> config.get(name))
+			.map(ConfigEntry::value)
+			.map(Integer::valueOf);
 	}
 
 	private static boolean mayWrite(KafkaUser other, TopicState topic) {
@@ -133,6 +169,9 @@ final class ClusterProducers implements CopyProducers {
 				this.users.producerProperties(), this.purpose.clientIdPrefix);
 		if (variant.prefersGzip()) {
 			properties.putIfAbsent(ProducerConfig.COMPRESSION_TYPE_CONFIG, "gzip");
+		}
+		if (variant.hasLargeBatches()) {
+			properties.put(ProducerConfig.BATCH_SIZE_CONFIG, LARGE_BATCH_BYTES);
 		}
 		if (variant.isIdempotenceDenied()) {
 			properties.put(ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG, false);
@@ -235,11 +274,7 @@ final class ClusterProducers implements CopyProducers {
 	 * that setting cannot be read, every missing replica counts.
 	 */
 	private static boolean lacksReplicas(TopicState topic, TopicAdmin admin) {
-		int needed = Optional.ofNullable(admin.configs(List.of(topic)).get(topic.name()))
-			.map((config) -> config.get(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG))
-			.map(ConfigEntry::value)
-			.map(Integer::valueOf)
-			.orElse(Integer.MAX_VALUE);
+		int needed = setting(topic, admin, TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG).orElse(Integer.MAX_VALUE);
 		return topic.partitionInfos()
 			.stream()
 			.anyMatch((partition) -> partition.isr().size() < Math.min(needed, partition.replicas().size()));
@@ -293,14 +328,20 @@ final class ClusterProducers implements CopyProducers {
 
 	}
 
-	/** The user that writes a topic, and whether it is known to have the permission. */
-	private record Writer(KafkaUser user, boolean isAllowed) {
+	/**
+	 * The user that writes a topic.
+	 *
+	 * @param isAllowed whether it is known to have the permission
+	 * @param largeBatches the number of partitions if they get large batches, otherwise 0
+	 */
+	private record Writer(KafkaUser user, boolean isAllowed, int largeBatches) {
 	}
 
 	/**
 	 * The settings in which producers differ. There is one producer for each variant.
 	 */
-	private record Variant(KafkaUser user, Compression compression, boolean isIdempotenceDenied, boolean prefersGzip) {
+	private record Variant(KafkaUser user, Compression compression, boolean isIdempotenceDenied, boolean prefersGzip,
+			boolean hasLargeBatches) {
 	}
 
 }

@@ -2,7 +2,9 @@ package io.queuestarter.internal.base.reflect;
 
 import java.lang.reflect.Field;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
@@ -195,6 +197,9 @@ public enum PrivateField {
 	/** The argument resolvers of a handler method. */
 	ARGUMENT_RESOLVERS("messaging.handler.invocation.InvocableHandlerMethod", "resolvers");
 
+	/** Some fields are read for each record. */
+	private static final Map<PrivateField, Optional<Field>> FOUND = new ConcurrentHashMap<>();
+
 	private final String owner;
 
 	private final String field;
@@ -206,6 +211,10 @@ public enum PrivateField {
 
 	/** The field, if this version of Spring has it. */
 	public Optional<Field> find() {
+		return FOUND.computeIfAbsent(this, PrivateField::lookUp);
+	}
+
+	private Optional<Field> lookUp() {
 		ClassLoader loader = PrivateField.class.getClassLoader();
 		return ClassUtils.isPresent(this.owner, loader)
 				? Optional

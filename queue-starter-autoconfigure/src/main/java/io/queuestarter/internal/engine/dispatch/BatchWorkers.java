@@ -239,7 +239,7 @@ final class BatchWorkers<T> {
 	 */
 	private boolean take(TaskQueue<T> queue, List<TaskInSlot<T>> batch) {
 		batch.add(taken(this.dispatcher.take(queue)));
-		return this.dispatcher.waitingTasks.isAtLowMark(queue);
+		return this.dispatcher.waitingTasks.isAtLowMark(queue, 1);
 	}
 
 	/** Adds the tasks that wait for the key of {@code task}, as far as they fit. */

@@ -20,8 +20,9 @@ import io.queuestarter.internal.engine.dispatch.TaskQueue.Buffer;
  * dispatcher, whose tasks are the polled records. <em>Thread-safe.</em>
  * <p>
  * Tasks wait for a slot in a {@link TaskQueue}, usually one for each partition. These
- * queues take turns, one task each, so a long queue does not delay the others. With a
- * {@link Tenancy}, tenants share the slots instead.
+ * queues take turns, with one task or one {@linkplain Runs run} of quick tasks each, so a
+ * long queue does not delay the others. With a {@link Tenancy}, tenants share the slots
+ * instead.
  * <p>
  * A <em>regular</em> queue holds first attempts and may use all slots. A
  * <em>secondary</em> queue, such as that of the retries, may use only a quota of the
@@ -63,6 +64,8 @@ public final class Dispatcher<T> {
 	final Slots<T> slots;
 
 	final Workers workers;
+
+	final Runs<T> runs = new Runs<>(this);
 
 	/** Guarded by the lock. */
 	private boolean stopped;
@@ -129,6 +132,16 @@ public final class Dispatcher<T> {
 				(this.batches != null) ? this.batches::work : new SingleTaskWorkers<>(this, runner));
 		this.order = order;
 		this.retryQuota = new SlotQuota(Math.max(1, maxInFlight / RETRY_SHARE));
+	}
+
+	/**
+	 * Lets a worker take several quick tasks at once, unless tasks have keys or tenants.
+	 * Call it before the first task.
+	 */
+	public void allowRuns(RunRules<T> rules) {
+		if (this.keyOrdering == null && this.waitingTasks instanceof QueuesInTurn<T> queues) {
+			this.runs.allow(queues, rules);
+		}
 	}
 
 	/**
@@ -543,11 +556,15 @@ public final class Dispatcher<T> {
 		}
 	}
 
-	/** Takes the lock to change state, then starts workers for tasks that may run now. */
+	/**
+	 * Takes the lock, ends all runs and changes state. Then starts workers for tasks that
+	 * may run now.
+	 */
 	void change(Runnable change) {
 		int workersToStart;
 		this.lock.lock();
 		try {
+			this.runs.takeBackAll();
 			change.run();
 			workersToStart = reserveWorkers();
 		}
@@ -717,7 +734,7 @@ public final class Dispatcher<T> {
 		int secondary = this.waitingTasks.startable(false);
 		BatchWorkers<T> batchWorkers = this.batches;
 		if (batchWorkers == null) {
-			return Math.min(regular + secondary, free);
+			return Math.min(Math.ceilDiv(regular, this.runs.length()) + secondary, free);
 		}
 		if (regular > 0) {
 			batchWorkers.signal();

@@ -2,6 +2,8 @@ package io.queuestarter.internal.engine.dispatch;
 
 import java.util.ArrayDeque;
 import java.util.Collection;
+import java.util.Deque;
+import java.util.List;
 import java.util.function.ObjIntConsumer;
 import java.util.function.Predicate;
 
@@ -160,6 +162,24 @@ final class QueuesInTurn<T> extends WaitingTasks<T> {
 		}
 		count(queue, -1);
 		return task;
+	}
+
+	/** Takes further tasks of the queue whose task was just taken. It must have them. */
+	void takeMore(TaskQueue<T> queue, int number, List<? super T> taken) {
+		for (int left = number; left > 0; left--) {
+			taken.add(queue.tasks.remove());
+		}
+		count(queue, -number);
+		if (queue.tasks.isEmpty()) {
+			queue.inRing = false;
+			this.ring.removeLast();
+		}
+	}
+
+	/** Returns tasks of {@link #takeMore} to the head of their queue. */
+	void putBack(TaskQueue<T> queue, List<T> tasks) {
+		tasks.reversed().forEach(((Deque<T>) queue.tasks)::addFirst);
+		added(queue, tasks.size());
 	}
 
 }

@@ -1,9 +1,11 @@
 package io.queuestarter.internal.engine.dispatch;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * The loop that the worker threads of a {@link Dispatcher} run if there are no batches. A
- * worker runs one task after the other, and ends when it can take no further task. All
- * workers share this object.
+ * worker takes one {@link Run} after the other, and ends when it can take no further
+ * task. All workers share this object.
  */
 final class SingleTaskWorkers<T> implements Runnable {
 
@@ -20,22 +22,38 @@ final class SingleTaskWorkers<T> implements Runnable {
 	@Override
 	public void run() {
 		try (CallGate.Worker worker = this.dispatcher.workers.enter()) {
-			int slot = next(Slots.NONE, true);
-			while (slot != Slots.NONE) {
-				boolean isFinished = runTask(slot);
-				worker.callReturned();
-				slot = next(isFinished ? slot : Slots.NONE, false);
+			Run<T> run = next(null, false);
+			while (run != null) {
+				run = next(run, runTasks(run, worker));
 			}
 		}
 	}
 
 	/**
-	 * Runs the task in a slot. Returns false if the task continues asynchronously and
-	 * keeps the slot.
+	 * Runs tasks until none is left, or one does not succeed at once. Returns false if
+	 * that one continues asynchronously and keeps the slot.
 	 */
-	private boolean runTask(int slot) {
+	private boolean runTasks(Run<T> run, CallGate.Worker worker) {
+		T task = this.dispatcher.slots.task(run.slot);
+		while (true) {
+			boolean isFinished = runTask(task, run.slot);
+			worker.callReturned();
+			if (!isFinished || !this.dispatcher.runs.hasSucceeded(task)) {
+				return isFinished;
+			}
+			run.succeeded++;
+			task = run.next();
+			if (task == null) {
+				return true;
+			}
+			this.dispatcher.slots.replace(run.slot, task);
+		}
+	}
+
+	/** If the task throws, the timer takes the rest of its run back. */
+	private boolean runTask(T task, int slot) {
 		try {
-			return this.runner.run(this.dispatcher.slots.task(slot), slot);
+			return this.runner.run(task, slot);
 		}
 		catch (Throwable ex) {
 			this.dispatcher.workers.callFailed();
@@ -45,34 +63,38 @@ final class SingleTaskWorkers<T> implements Runnable {
 	}
 
 	/**
-	 * Releases the slot of the finished task, if any, and takes the next task. If few
-	 * tasks are left, it calls the low-mark listener, so that the consumer adds more.
-	 * @param isNew whether the worker has just started
-	 * @return the slot of the next task, or {@link Slots#NONE}
+	 * Ends a run, and takes the next. If few tasks are left, it calls the low-mark
+	 * listener, so that the consumer adds more.
+	 * @param ended null if the worker has just started
+	 * @return null if the worker must end
 	 */
-	private int next(int finishedSlot, boolean isNew) {
-		int slot;
+	private @Nullable Run<T> next(@Nullable Run<T> ended, boolean freesSlot) {
+		long now = this.dispatcher.runs.nanoTime();
+		Run<T> run = null;
 		int workersToStart;
 		boolean lowMarkReached;
 		this.dispatcher.lock.lock();
 		try {
-			this.dispatcher.workers.arrived(isNew);
-			if (finishedSlot != Slots.NONE) {
-				this.dispatcher.free(finishedSlot);
+			this.dispatcher.workers.arrived(ended == null);
+			if (ended != null) {
+				if (freesSlot) {
+					this.dispatcher.free(ended.slot);
+				}
+				this.dispatcher.runs.ended(ended, now);
 			}
 			TaskQueue<T> queue = this.dispatcher.mayCall() ? this.dispatcher.waitingTasks.next() : null;
-			slot = (queue != null) ? this.dispatcher.take(queue) : Slots.NONE;
 			if (queue != null) {
+				run = this.dispatcher.runs.begin(queue, now);
 				this.dispatcher.workers.callBegins();
 			}
 			workersToStart = this.dispatcher.reserveWorkers();
-			lowMarkReached = queue != null && this.dispatcher.waitingTasks.isAtLowMark(queue);
+			lowMarkReached = run != null && this.dispatcher.waitingTasks.isAtLowMark(run.queue, 1 + run.laterTasks());
 		}
 		finally {
 			this.dispatcher.lock.unlock();
 		}
 		this.dispatcher.notifyAndStartWorkers(lowMarkReached, workersToStart);
-		return slot;
+		return run;
 	}
 
 }

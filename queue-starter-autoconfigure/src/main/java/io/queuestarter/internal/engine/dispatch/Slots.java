@@ -1,8 +1,10 @@
 package io.queuestarter.internal.engine.dispatch;
 
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
 import org.jspecify.annotations.Nullable;
@@ -16,8 +18,11 @@ final class Slots<T> {
 
 	static final int NONE = -1;
 
-	/** Tasks by slot. Written under the lock, read without it. */
-	private volatile AtomicReferenceArray<@Nullable T> tasks = new AtomicReferenceArray<>(0);
+	/**
+	 * Tasks by slot; read without the lock. A longer list keeps the references, because
+	 * {@link #replace} writes them without the lock.
+	 */
+	private volatile List<AtomicReference<@Nullable T>> tasks = List.of();
 
 	/** Queues of the tasks, by slot. */
 	@SuppressWarnings("unchecked")
@@ -44,7 +49,7 @@ final class Slots<T> {
 	}
 
 	int size() {
-		return this.tasks.length();
+		return this.tasks.size();
 	}
 
 	/** Adds slots until there are {@code size} in total. */
@@ -53,9 +58,9 @@ final class Slots<T> {
 		if (added <= 0) {
 			return;
 		}
-		AtomicReferenceArray<@Nullable T> more = new AtomicReferenceArray<>(size);
-		for (int slot = 0; slot < size(); slot++) {
-			more.set(slot, this.tasks.get(slot));
+		List<AtomicReference<@Nullable T>> more = new ArrayList<>(this.tasks);
+		while (more.size() < size) {
+			more.add(new AtomicReference<>());
 		}
 		int[] stack = new int[size];
 		Arrays.setAll(stack, (index) -> size - 1 - index);
@@ -115,7 +120,7 @@ final class Slots<T> {
 	/** Puts a task into the slot that was freed last. There must be a free slot. */
 	int occupy(TaskQueue<T> queue, T task) {
 		int slot = this.freeSlots[--this.free];
-		this.tasks.set(slot, task);
+		replace(slot, task);
 		this.owners[slot] = queue;
 		queue.quota.occupied();
 		this.backlogShare.started(queue);
@@ -126,9 +131,14 @@ final class Slots<T> {
 		return slot;
 	}
 
+	/** Puts a task into the caller's own slot. Needs no lock. */
+	void replace(int slot, T task) {
+		this.tasks.get(slot).setRelease(task);
+	}
+
 	/** Frees a slot and returns its task. */
 	T free(int slot) {
-		T task = this.tasks.getAndSet(slot, null);
+		T task = this.tasks.get(slot).getAndSet(null);
 		if (task == null) {
 			throw new IllegalStateException("Slot " + slot + " is already free");
 		}
@@ -140,15 +150,15 @@ final class Slots<T> {
 
 	/** Task in an occupied slot. Needs no lock. */
 	T task(int slot) {
-		return Objects.requireNonNull(this.tasks.get(slot));
+		return Objects.requireNonNull(this.tasks.get(slot).get());
 	}
 
 	/**
 	 * Visits the tasks. Needs no lock. Tasks that start or end meanwhile may be missed.
 	 */
 	void forEach(Consumer<? super T> visitor) {
-		for (int slot = 0; slot < this.tasks.length(); slot++) {
-			T task = this.tasks.get(slot);
+		for (AtomicReference<@Nullable T> slot : this.tasks) {
+			T task = slot.get();
 			if (task != null) {
 				visitor.accept(task);
 			}

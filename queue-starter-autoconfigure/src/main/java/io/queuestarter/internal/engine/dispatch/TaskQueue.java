@@ -131,8 +131,13 @@ public final class TaskQueue<T> {
 	 * {@link Dispatcher#catchUp()} tries again.
 	 */
 	public void resubmit(T task) {
+		resubmit(List.of(task));
+	}
+
+	/** Adds several tasks, like {@link #resubmit(Object)}. */
+	public void resubmit(Collection<? extends T> tasks) {
 		try {
-			submit(task);
+			submit(tasks);
 		}
 		catch (Throwable ex) {
 			// The caller must complete its own work; catchUp() starts the worker later.
@@ -282,6 +287,7 @@ public final class TaskQueue<T> {
 	private void changeAndNotify(Runnable change) {
 		AtomicBoolean lowMarkReached = new AtomicBoolean();
 		int workersToStart = this.dispatcher.locked(() -> {
+			this.dispatcher.runs.takeBackAll();
 			int before = this.dispatcher.buffered();
 			change.run();
 			lowMarkReached.set(this.dispatcher.waitingTasks.hasFallenToLowMark(before));

@@ -323,8 +323,8 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 	}
 
 	@Override
-	boolean isAtLowMark(TaskQueue<T> queue) {
-		return this.hasFreedBuffer || super.isAtLowMark(queue);
+	boolean isAtLowMark(TaskQueue<T> queue, int taken) {
+		return this.hasFreedBuffer || super.isAtLowMark(queue, taken);
 	}
 
 	@Override

@@ -164,10 +164,14 @@ abstract sealed class WaitingTasks<T> permits QueuesInTurn, TenantsInTurn {
 		return 0;
 	}
 
-	/** Whether the last task taken brought the queue or the total to its low mark. */
-	boolean isAtLowMark(TaskQueue<T> queue) {
-		return sizeBelowLimit(queue) == queue.lowMark
-				|| ((queue.buffer == TaskQueue.Buffer.BACKLOG) ? this.backlog : this.buffered) == this.lowMark;
+	/** Whether the tasks just taken brought the queue or the total to its low mark. */
+	boolean isAtLowMark(TaskQueue<T> queue, int taken) {
+		return hasFallenTo(queue.lowMark, sizeBelowLimit(queue), taken) || hasFallenTo(this.lowMark,
+				(queue.buffer == TaskQueue.Buffer.BACKLOG) ? this.backlog : this.buffered, taken);
+	}
+
+	private static boolean hasFallenTo(int mark, int left, int taken) {
+		return left <= mark && left + taken > mark;
 	}
 
 	final void useRanks(boolean isRanked) {

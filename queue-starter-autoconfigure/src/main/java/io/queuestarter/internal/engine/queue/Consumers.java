@@ -15,6 +15,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.apache.kafka.clients.consumer.Consumer;
@@ -48,6 +49,7 @@ import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.consumer.topicid.TopicIdTracker;
 import io.queuestarter.internal.engine.crash.CrashHost;
 import io.queuestarter.internal.engine.crash.Evictions;
+import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.handover.Handovers;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
@@ -458,7 +460,8 @@ public final class Consumers implements ConsumerHost {
 
 	/** Any consumer takes the letters of a partition that another instance owns. */
 	@Override
-	public void checkLetters(Function<TopicPartition, @Nullable PartitionRanges> owned) {
+	public List<Delivery> checkLetters(Function<TopicPartition, @Nullable PartitionRanges> owned) {
+		List<Delivery> letters = List.of();
 		for (LaneEngine engine : this.lanes.engines()) {
 			LetterTurns turns = engine.letterTurns();
 			List<LetterTurn> due = (turns != null)
@@ -469,8 +472,10 @@ public final class Consumers implements ConsumerHost {
 					: List.of();
 			if (!due.isEmpty()) {
 				this.queue.events().get().checkLetters(due);
+				letters = Stream.concat(letters.stream(), due.stream().map(LetterTurn::delivery)).toList();
 			}
 		}
+		return letters;
 	}
 
 	@Override

@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -37,6 +38,7 @@ import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.dispatch.BatchRunner;
 import io.queuestarter.internal.engine.dispatch.Batching;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
+import io.queuestarter.internal.engine.dispatch.RunRules;
 import io.queuestarter.internal.engine.dispatch.TaskRunner;
 import io.queuestarter.internal.engine.dispatch.Tenancy;
 import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
@@ -199,6 +201,11 @@ public final class LaneEngine {
 		this.dispatcher = new Dispatcher<>(settings.properties().dispatch().maxInFlight(),
 				settings.limits().records() / 2, (worker) -> startWorker(group, worker), this::run, capacityListener,
 				order, batching(), tenancy());
+		LongSupplier runClock = runtime.runClock();
+		if (runClock != null) {
+			this.dispatcher.allowRuns(
+					new RunRules<>((delivery) -> delivery.state() == DeliveryState.SETTLED, runClock, runtime.timer()));
+		}
 		this.rates = rates;
 		this.tenantRates = tenantRates;
 		String tenantHeader = settings.properties().dispatch().tenantHeader();

@@ -1,9 +1,12 @@
 package io.queuestarter.internal.engine.waiting;
 
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.PriorityQueue;
@@ -47,6 +50,9 @@ final class RefetchQueue {
 	private final NavigableMap<Long, Delivery> dropped = new TreeMap<>();
 
 	private final PriorityQueue<Delivery> wanted = new PriorityQueue<>(Comparator.comparingLong(Delivery::offset));
+
+	/** Records that are no longer parked, and are not submitted yet. */
+	private final Map<TaskQueue<Delivery>, List<Delivery>> woken = new LinkedHashMap<>();
 
 	/** Wanted records that were fetched and wait for a slot. */
 	private final Fetched ready = new Fetched(this::goesFirst);
@@ -117,7 +123,7 @@ final class RefetchQueue {
 	}
 
 	boolean isEmpty() {
-		return this.dropped.isEmpty() && this.wanted.isEmpty();
+		return this.dropped.isEmpty() && this.wanted.isEmpty() && this.woken.isEmpty();
 	}
 
 	/** Forgets records that were skipped or released. */
@@ -138,15 +144,37 @@ final class RefetchQueue {
 	 * records before it are queued for a slot.
 	 */
 	@Nullable Delivery firstWanted() {
-		while (!this.wanted.isEmpty() && !this.wanted.element().isDropped()) {
-			wake(this.wanted.remove());
-		}
+		wakeRestored();
+		submitWoken();
 		return this.wanted.peek();
+	}
+
+	private void wakeRestored() {
+		while (!this.wanted.isEmpty() && !this.wanted.element().isDropped()) {
+			Delivery delivery = this.wanted.remove();
+			if (endWait(delivery)) {
+				this.woken.computeIfAbsent(Objects.requireNonNull(delivery.queue()), (queue) -> new ArrayList<>())
+					.add(delivery);
+			}
+		}
+	}
+
+	/**
+	 * Submits the records that {@link #offer} has woken. One by one, each would start a
+	 * worker of its own.
+	 */
+	void submitWoken() {
+		this.woken.forEach(TaskQueue::resubmit);
+		this.woken.clear();
+	}
+
+	private static boolean endWait(Delivery delivery) {
+		return delivery.waitedFor(WaitReason.FETCH) && delivery.move(DeliveryState.WAITING, DeliveryState.QUEUED);
 	}
 
 	/** Queues a record for a slot, if it was parked until its content is fetched. */
 	static void wake(Delivery delivery) {
-		if (delivery.waitedFor(WaitReason.FETCH) && delivery.move(DeliveryState.WAITING, DeliveryState.QUEUED)) {
+		if (endWait(delivery)) {
 			Objects.requireNonNull(delivery.queue()).resubmit(delivery);
 		}
 	}
@@ -194,12 +222,13 @@ final class RefetchQueue {
 
 	/**
 	 * Restores a dropped record from a fetched record, if it is wanted or fits ahead of
-	 * its turn.
+	 * its turn. Call {@link #firstWanted} or {@link #submitWoken} after the last.
 	 * @param allowance applies to the wanted records, and separately to those ahead of
 	 * their turn
 	 * @return {@code false} if no further wanted record fits
 	 */
 	boolean offer(ConsumerRecord<byte[], byte[]> record, MemoryAllowance allowance) {
+		wakeRestored();
 		Delivery delivery = this.dropped.get(record.offset());
 		// After a truncation the offset holds another record, and the partition restarts.
 		if (delivery == null || delivery.timestamp() != record.timestamp()
@@ -222,7 +251,7 @@ final class RefetchQueue {
 			if (this.followers == null) {
 				(isWanted ? this.ready : this.ahead).add(delivery);
 			}
-			firstWanted();
+			wakeRestored();
 		}
 		return canRestoreNext(allowance);
 	}

@@ -57,8 +57,8 @@ public final class Refetcher implements RereadClient {
 	private static final int BUFFER_FACTOR = 4;
 
 	/**
-	 * Records that may keep their content. This is well below the roughly 760 unsettled
-	 * records that commit metadata can describe at any offsets.
+	 * Records of a partition that may keep their content. This is well below the roughly
+	 * 760 unsettled records that commit metadata can describe at any offsets.
 	 */
 	private static final int MAX_RECORDS_IN_MEMORY = 256;
 
@@ -76,7 +76,7 @@ public final class Refetcher implements RereadClient {
 	/** Maximum number of dropped records. */
 	private final long capacity;
 
-	/** Limits the restored records of all refetch queues together. */
+	/** Limits the restored records; see {@link #allowanceIn}. */
 	private final MemoryAllowance allowance;
 
 	private final LostRecords lost;
@@ -91,8 +91,8 @@ public final class Refetcher implements RereadClient {
 	/** By partition, the keys of the queues that have wanted records, in that order. */
 	private final Map<TopicPartition, List<Key>> wanting = new LinkedHashMap<>();
 
-	/** The part of the allowance for each of those queues. */
-	private MemoryAllowance allowancePerQueue;
+	/** The number of those queues. */
+	private long wantingQueues;
 
 	private final List<Delivery> dueRetries = new ArrayList<>();
 
@@ -117,7 +117,6 @@ public final class Refetcher implements RereadClient {
 				? Math.min(Math.max(10_000, bufferBytes / RECORD_BYTES * BUFFER_FACTOR), heapBytes / RECORD_BYTES) : 0;
 		this.allowance = new MemoryAllowance(Math.min(partitionBytes, Math.min(bufferBytes, heapBytes) / 2) / 4,
 				MAX_RECORDS_IN_MEMORY);
-		this.allowancePerQueue = this.allowance;
 		this.lost = lost;
 		this.retryMemory = new RetryMemory(2 * this.allowance.bytes(), time);
 		this.tidiedNanos = time.nanoTime();
@@ -239,8 +238,17 @@ public final class Refetcher implements RereadClient {
 					keys.add(key);
 				}
 			});
-			this.allowancePerQueue = this.allowance.divide(this.wanting.values().stream().mapToLong(List::size).sum());
+			this.wantingQueues = this.wanting.values().stream().mapToLong(List::size).sum();
 		}
+	}
+
+	/**
+	 * The part of the allowance for one queue. All partitions share the bytes, but each
+	 * has its own commit metadata for the records.
+	 */
+	private MemoryAllowance allowanceIn(TopicPartition partition) {
+		return new MemoryAllowance(this.allowance.divide(this.wantingQueues).bytes(),
+				this.allowance.divide(this.wanting.getOrDefault(partition, List.of()).size()).records());
 	}
 
 	private void noteWanted(PartitionRange range) {
@@ -332,7 +340,7 @@ public final class Refetcher implements RereadClient {
 		for (Key key : this.wanting.getOrDefault(partition, List.of())) {
 			RefetchQueue queue = Objects.requireNonNull(this.queues.get(key));
 			Delivery first = queue.firstWanted();
-			if (first != null && queue.canRestoreNext(this.allowancePerQueue.divide(2))) {
+			if (first != null && queue.canRestoreNext(allowanceIn(partition).divide(2))) {
 				this.queues.remove(key);
 				this.queues.put(key, queue);
 				return new RefetchPass(queue, first);
@@ -375,15 +383,15 @@ public final class Refetcher implements RereadClient {
 		public void read(long from, Deque<ConsumerRecord<byte[], byte[]>> records, long end, long nowNanos) {
 			int keys = Refetcher.this.queues.values().stream().mapToInt(RefetchQueue::keys).sum();
 			this.queue.setBytesPerKey(allowance().divide(keys).bytes());
-			serveOthers(records);
+			MemoryAllowance allowance = allowanceIn(range().partition());
+			serveOthers(records, allowance);
 			int compacted = 0;
 			this.offered = from;
 			while (!records.isEmpty() && !this.isFull) {
 				ConsumerRecord<byte[], byte[]> record = records.remove();
 				compacted += skipTo(record.offset());
 				this.offered++;
-				this.queue.firstWanted();
-				this.isFull = !this.queue.offer(record, Refetcher.this.allowancePerQueue);
+				this.isFull = !this.queue.offer(record, allowance);
 			}
 			compacted += this.isFull ? 0 : skipTo(end);
 			reportLost(compacted, true);
@@ -400,7 +408,7 @@ public final class Refetcher implements RereadClient {
 		 * Gives the other queues of the range the next record that each wants, or
 		 * thousands of tenants would each need a fetch of their own.
 		 */
-		private void serveOthers(Deque<ConsumerRecord<byte[], byte[]>> records) {
+		private void serveOthers(Deque<ConsumerRecord<byte[], byte[]>> records, MemoryAllowance allowance) {
 			Map<Long, RefetchQueue> byOffset = new HashMap<>();
 			for (Key key : Refetcher.this.wanting.getOrDefault(range().partition(), List.of())) {
 				RefetchQueue other = Objects.requireNonNull(Refetcher.this.queues.get(key));
@@ -415,8 +423,9 @@ public final class Refetcher implements RereadClient {
 			}
 			for (ConsumerRecord<byte[], byte[]> record : records) {
 				RefetchQueue other = byOffset.get(record.offset());
-				if (other != null && other.canRestoreNext(Refetcher.this.allowancePerQueue)) {
-					other.offer(record, Refetcher.this.allowancePerQueue);
+				if (other != null && other.canRestoreNext(allowance)) {
+					other.offer(record, allowance);
+					other.submitWoken();
 				}
 			}
 		}

@@ -39,6 +39,12 @@ public final class LetterScanner implements AutoCloseable {
 
 	private static final Duration CLOSE_TIMEOUT = Duration.ofMillis(500);
 
+	/**
+	 * Kafka's client needs new metadata for each change of topics, and asks for them only
+	 * after its back-off. That still grows while requests fail.
+	 */
+	private static final int BACKOFF_MILLIS = 10;
+
 	private final LogReader reader;
 
 	private final LongSupplier nanoTime;
@@ -78,7 +84,9 @@ public final class LetterScanner implements AutoCloseable {
 
 	private static LogReader newReader(ReadAccess access) {
 		return new LogReader(access.cluster(),
-				Map.of(ConsumerConfig.ISOLATION_LEVEL_CONFIG, access.isolation().toString()), POLL_TIMEOUT);
+				Map.of(ConsumerConfig.ISOLATION_LEVEL_CONFIG, access.isolation().toString(),
+						ConsumerConfig.RETRY_BACKOFF_MS_CONFIG, BACKOFF_MILLIS),
+				POLL_TIMEOUT);
 	}
 
 	/**

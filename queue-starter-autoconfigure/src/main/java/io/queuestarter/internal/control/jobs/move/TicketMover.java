@@ -28,7 +28,13 @@ import io.queuestarter.internal.engine.delivery.headers.MergeTicket;
  */
 public final class TicketMover implements Mover {
 
-	private static final Duration INTERVAL = Duration.ofMillis(200);
+	/**
+	 * The time between two looks for answers is a quarter of the time since the last
+	 * answer, within these bounds.
+	 */
+	private static final long MIN_INTERVAL_MILLIS = 10;
+
+	private static final long MAX_INTERVAL_MILLIS = 200;
 
 	/** After this time without an answer, the job resolves the letters that it awaits. */
 	private static final Duration PATIENCE = Duration.ofSeconds(20);
@@ -153,7 +159,9 @@ public final class TicketMover implements Mover {
 			return Map.of();
 		}
 		finally {
-			this.nextLook = deadline(INTERVAL);
+			long waitedMillis = PATIENCE.minus(this.patience.remaining()).toMillis();
+			this.nextLook = deadline(
+					Duration.ofMillis(Math.clamp(waitedMillis / 4, MIN_INTERVAL_MILLIS, MAX_INTERVAL_MILLIS)));
 		}
 	}
 

@@ -100,7 +100,7 @@ public final class CommitSchedule {
 	}
 
 	/** Makes the next commit due at once. */
-	void hurry() {
+	public void hurry() {
 		this.isUrgent = true;
 	}
 

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.cluster.GroupDescription;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
+import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 import io.queuestarter.internal.engine.waiting.SideTopics;
@@ -73,8 +74,10 @@ public interface ConsumerHost {
 	/**
 	 * Has the merged letters checked whose turn has come.
 	 * @param owned finds the partitions of the calling consumer
+	 * @return these letters
 	 */
-	default void checkLetters(Function<TopicPartition, @Nullable PartitionRanges> owned) {
+	default List<Delivery> checkLetters(Function<TopicPartition, @Nullable PartitionRanges> owned) {
+		return List.of();
 	}
 
 	/** A number that rises whenever a pause by an operator ends. */

@@ -2,6 +2,7 @@ package io.queuestarter.internal.engine.delivery.headers;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.support.converter.ConversionException;
@@ -22,6 +23,9 @@ final class DueTime {
 
 	private static final int MAX_QUOTED_LENGTH = 50;
 
+	/** Volatile; several rules in a row read the header of one record. */
+	private static volatile @Nullable Parsed last;
+
 	private DueTime() {
 	}
 
@@ -31,10 +35,16 @@ final class DueTime {
 	 * @throws ConversionException if the value is not a time
 	 */
 	static long read(byte @Nullable [] value) {
+		Parsed known = last;
+		if (known != null && Arrays.equals(known.value, value)) {
+			return known.millis;
+		}
 		try {
 			// A binary long begins with a zero byte, which text never does.
-			return TimeParser.toMillis((value != null && value.length == Long.BYTES && value[0] == 0)
+			long millis = TimeParser.toMillis((value != null && value.length == Long.BYTES && value[0] == 0)
 					? Long.toString(ByteBuffer.wrap(value).getLong()) : text(value));
+			last = (value != null && value.length <= MAX_BYTES) ? new Parsed(value.clone(), millis) : null;
+			return millis;
 		}
 		catch (TimeParser.NoTimeException ex) {
 			throw invalid(value, String.valueOf(ex.getMessage()), ex.getCause());
@@ -53,6 +63,10 @@ final class DueTime {
 		String quoted = (text.length() <= MAX_QUOTED_LENGTH) ? text : text.substring(0, MAX_QUOTED_LENGTH) + "...";
 		return new ConversionException("Header '" + QueueSchedule.HEADER + "' must be " + expected + ", but is '"
 				+ Text.printable(quoted) + "'", cause);
+	}
+
+	@SuppressWarnings("ArrayRecordComponent")
+	private record Parsed(byte[] value, long millis) {
 	}
 
 }

@@ -17,6 +17,12 @@ public final class ByteBudget {
 	 */
 	private static final long RESERVE = 32L * 1024 * 1024;
 
+	/**
+	 * Small records must free this much before the listener hears of it. Otherwise each
+	 * would wake the consumer, which would add a single record.
+	 */
+	private static final long STEP = 256 * 1024;
+
 	private final long limit;
 
 	/** This budget's share of the heap: a second limit, which may change. */
@@ -117,9 +123,15 @@ public final class ByteBudget {
 	void release(int bytes) {
 		long remaining = counted(this.held.addAndGet(-bytes));
 		long currentLimit = limit();
-		if (remaining < currentLimit && remaining + bytes >= currentLimit) {
+		long step = Math.min(STEP, currentLimit / 16);
+		if (hasFallenBelow(currentLimit - step, remaining, bytes)
+				|| (bytes >= step / 16 && hasFallenBelow(currentLimit, remaining, bytes))) {
 			this.belowLimitListener.run();
 		}
+	}
+
+	private static boolean hasFallenBelow(long mark, long remaining, int released) {
+		return remaining < mark && remaining + released >= mark;
 	}
 
 }
