@@ -39,6 +39,14 @@
 			<version>${concurrency-limits.version}</version>
 		</dependency>
 		<dependency>
+			<groupId>io.grpc</groupId>
+			<artifactId>grpc-api</artifactId>
+		</dependency>
+		<dependency>
+			<groupId>io.grpc</groupId>
+			<artifactId>grpc-netty-shaded</artifactId>
+		</dependency>
+		<dependency>
 			<groupId>io.confluent.parallelconsumer</groupId>
 			<artifactId>parallel-consumer-core</artifactId>
 		</dependency>

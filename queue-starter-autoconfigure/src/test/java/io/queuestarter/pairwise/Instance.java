@@ -6,6 +6,8 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import java.util.stream.LongStream;
 
 import org.apache.kafka.clients.consumer.Consumer;
@@ -153,6 +155,13 @@ final class Instance {
 			@Override
 			public HeapShares shares() {
 				return shares;
+			}
+
+			@Override
+			public LongSupplier runClock() {
+				AtomicLong drawn = new AtomicLong();
+				return (world.quickCalls != null)
+						? () -> world.nanoTime() + drawn.addAndGet(world.quickCalls.nextLong(40_000)) : null;
 			}
 		};
 		this.runtime.setTenantRate(() -> world.tenantRate);

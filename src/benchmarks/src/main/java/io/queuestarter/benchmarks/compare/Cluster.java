@@ -63,9 +63,13 @@ final class Cluster implements AutoCloseable {
 	 * each other, and it would repeat them until they expire.
 	 */
 	KafkaProducer<byte[], byte[]> producer() {
+		return producer(64 * 1024);
+	}
+
+	KafkaProducer<byte[], byte[]> producer(int batchBytes) {
 		return new KafkaProducer<>(Map.of(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG, this.address,
 				ProducerConfig.ACKS_CONFIG, "all", ProducerConfig.LINGER_MS_CONFIG, 0,
-				ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION, 1, ProducerConfig.BATCH_SIZE_CONFIG, 64 * 1024,
+				ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION, 1, ProducerConfig.BATCH_SIZE_CONFIG, batchBytes,
 				ProducerConfig.MAX_REQUEST_SIZE_CONFIG, 8 * 1024 * 1024), new ByteArraySerializer(),
 				new ByteArraySerializer());
 	}

@@ -11,9 +11,14 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
@@ -33,6 +38,11 @@ final class FeatureRun {
 	static final String ID = "feature";
 
 	static final int PARTITIONS = 4;
+
+	static final int KEYS = 1_000;
+
+	/** The value of a record that does not count as work. */
+	static final byte[] OUTDATED = "o".repeat(200).getBytes(StandardCharsets.US_ASCII);
 
 	static final byte[] VALUE = "x".repeat(200).getBytes(StandardCharsets.US_ASCII);
 
@@ -62,16 +72,42 @@ final class FeatureRun {
 		cluster.create(this.topic, PARTITIONS);
 	}
 
+	/** Also forgets the calls so far. */
 	void setRejects(boolean rejects) {
 		this.rejects = rejects;
+		this.firstCallNanos.set(0);
+	}
+
+	/** Lets the run end after fewer calls than it has records. */
+	void expectOnly(int calls) {
+		this.processed.set(this.records - calls);
+	}
+
+	void send() {
+		send((number) -> number % KEYS, UnaryOperator.identity());
 	}
 
 	void send(IntFunction<Integer> keys, UnaryOperator<ProducerRecord<byte[], byte[]>> change) {
+		send(this.records, keys, change);
+	}
+
+	void send(int count, IntFunction<Integer> keys, UnaryOperator<ProducerRecord<byte[], byte[]>> change) {
 		try (KafkaProducer<byte[], byte[]> producer = this.cluster.producer()) {
-			for (int number = 0; number < this.records; number++) {
+			for (int number = 0; number < count; number++) {
 				producer.send(change.apply(new ProducerRecord<>(this.topic, Cluster.key(keys.apply(number)), VALUE)));
 			}
 		}
+	}
+
+	/** A consumer without a group, at the beginning of the topic. */
+	KafkaConsumer<byte[], byte[]> bareConsumer() {
+		KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(
+				Map.of(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, this.cluster.address(),
+						ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest"),
+				new ByteArrayDeserializer(), new ByteArrayDeserializer());
+		consumer.assign(
+				IntStream.range(0, PARTITIONS).mapToObj((number) -> new TopicPartition(this.topic, number)).toList());
+		return consumer;
 	}
 
 	ConfigurableApplicationContext start(Class<?> listener, Map<String, Object> settings) {
@@ -85,7 +121,11 @@ final class FeatureRun {
 			.run();
 	}
 
-	private void handle(int count) {
+	private void handle(String value) {
+		handle((value.charAt(0) == OUTDATED[0]) ? 0 : 1);
+	}
+
+	void handle(int count) {
 		if (this.firstCallNanos.get() == 0) {
 			this.firstCallNanos.compareAndSet(0, System.nanoTime());
 		}
@@ -140,7 +180,23 @@ final class FeatureRun {
 
 		@QueueListener(id = ID, topics = "${compared.topic}", groupId = "${compared.topic}")
 		void handle(String value) {
-			this.run.handle(1);
+			this.run.handle(value);
+		}
+
+	}
+
+	@EnableAutoConfiguration
+	static class PlainSingle {
+
+		private final FeatureRun run;
+
+		PlainSingle(FeatureRun run) {
+			this.run = run;
+		}
+
+		@KafkaListener(topics = "${compared.topic}", groupId = "${compared.topic}")
+		void handle(String value) {
+			this.run.handle(value);
 		}
 
 	}

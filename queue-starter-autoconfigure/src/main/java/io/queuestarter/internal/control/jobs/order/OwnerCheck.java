@@ -20,6 +20,7 @@ import org.slf4j.LoggerFactory;
 import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.clock.Deadline;
 import io.queuestarter.internal.base.cluster.LogSpan;
+import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.base.thread.RecurringTask;
 import io.queuestarter.internal.control.browse.resolved.MergeNotes;
 import io.queuestarter.internal.control.browse.scan.BrowseException;
@@ -123,11 +124,17 @@ public final class OwnerCheck {
 		Map<TopicPartition, List<LetterTurn>> bySource = this.turns.stream()
 			.collect(
 					Collectors.groupingBy((turn) -> turn.delivery().source(), LinkedHashMap::new, Collectors.toList()));
+		// All sources share the requests, because the job waits for each round trip.
+		Map<TopicPartition, LogSpan> spans = reader.spans(startsOf(this.turns).keySet(), TIMEOUT);
+		Map<String, TopicState> topics = this.queue.cluster()
+			.topics()
+			.states(bySource.keySet().stream().map(TopicPartition::topic).distinct().toList());
 		List<LetterTurn> superseded = new ArrayList<>();
 		bySource.forEach((source, ofSource) -> {
 			Map<TopicPartition, Progress> progress = new HashMap<>(committed);
 			ofSource.forEach((turn) -> progress.putAll(turn.progress()));
-			List<LetterTurn> found = superseded(ofSource, progress, reader);
+			List<LetterTurn> found = superseded(ofSource, progress, spans,
+					Origin.shortId(Objects.requireNonNull(topics.get(source.topic())).identity()), reader);
 			superseded.addAll(found);
 			Set<Delivery> left = found.stream().map(LetterTurn::delivery).collect(Collectors.toSet());
 			ofSource.stream()
@@ -138,18 +145,23 @@ public final class OwnerCheck {
 		return superseded;
 	}
 
-	/** The dead-letter topic is read only if a later record is settled, which is rare. */
-	private List<LetterTurn> superseded(List<LetterTurn> due, Map<TopicPartition, Progress> progress,
-			LetterScanner reader) {
-		TopicPartition source = due.get(0).delivery().source();
+	/** The offsets from which the tickets leave the source and side partitions open. */
+	private static Map<TopicPartition, Long> startsOf(List<LetterTurn> due) {
 		Map<TopicPartition, Long> starts = new HashMap<>();
 		for (LetterTurn turn : due) {
-			starts.merge(source, turn.ticket().sourceFrom(), Math::min);
+			starts.merge(turn.delivery().source(), turn.ticket().sourceFrom(), Math::min);
 			if (!turn.delivery().range().role().isMerge()) {
 				starts.merge(turn.delivery().range().partition(), turn.ticket().sideFrom(), Math::min);
 			}
 		}
-		Map<TopicPartition, LogSpan> spans = reader.spans(starts.keySet(), TIMEOUT);
+		return starts;
+	}
+
+	/** The dead-letter topic is read only if a later record is settled, which is rare. */
+	private List<LetterTurn> superseded(List<LetterTurn> due, Map<TopicPartition, Progress> progress,
+			Map<TopicPartition, LogSpan> spans, String topicId, LetterScanner reader) {
+		TopicPartition source = due.get(0).delivery().source();
+		Map<TopicPartition, Long> starts = startsOf(due);
 		KeyHistories histories = watch(due, progress);
 		readSettled(histories, source, starts, spans, progress, reader, false);
 		if (histories.earliestFinishedMillis() != Long.MAX_VALUE) {
@@ -164,7 +176,6 @@ public final class OwnerCheck {
 			readSettled(histories, source, starts, spans, progress, reader, true);
 		}
 		LogSpan log = Objects.requireNonNull(spans.get(source));
-		String topicId = Origin.shortId(this.queue.cluster().topics().state(source.topic()).identity());
 		List<LetterTurn> superseded = new ArrayList<>();
 		for (LetterTurn turn : due) {
 			KeyedLetter letter = histories.describe(turn.record());

@@ -85,8 +85,7 @@ final class ReadAhead {
 	 */
 	private static boolean needsMoreRecords(RangeReader partition) {
 		PartitionRange range = partition.range();
-		boolean isFlowing = !partition.isHeld() && !partition.isHeldByCrashSearch() && !range.window().isFull()
-				&& !range.queues().isPaused();
+		boolean isFlowing = !partition.isHeld() && !partition.isHeldByCrashSearch() && !range.queues().isPaused();
 		return partition.isPaused() && partition.usesQueueBuffer() && isFlowing && !partition.isAtEnd()
 				&& partition.pending().bytes() < partition.pending().recentBytes();
 	}

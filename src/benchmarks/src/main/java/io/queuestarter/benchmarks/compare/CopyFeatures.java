@@ -5,70 +5,53 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
-import java.util.stream.IntStream;
 
-import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.springframework.context.ConfigurableApplicationContext;
 
 import io.queuestarter.QueueSchedule;
+import io.queuestarter.benchmarks.compare.FeatureLoad.Feature;
 import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.control.browse.DeadLetterBrowser;
 import io.queuestarter.internal.control.browse.search.LetterFilter;
 import io.queuestarter.internal.control.jobs.DeadLetterJobs;
 import io.queuestarter.internal.control.jobs.model.JobAction;
 import io.queuestarter.internal.control.jobs.model.JobRequest;
 import io.queuestarter.internal.control.jobs.model.JobTarget;
+import io.queuestarter.internal.view.report.Reports;
+import io.queuestarter.internal.view.search.JournalMergeResults;
 
-/** The work that {@link FeatureLoad} times, each beside its floor. */
-final class Features {
+/** Work that writes records to other topics, each beside a bare client. */
+final class CopyFeatures {
 
 	static final List<Feature> ALL = List.of(
-			new Feature("batches", 100_000, (run) -> batches(run, FeatureRun.Batches.class, Map.of()),
-					Features::plainBatches),
-			new Feature("batches by key", 100_000, (run) -> batches(run, FeatureRun.Batches.class, byKey()),
-					Features::plainBatches),
-			new Feature("due at one moment", 20_000, Features::due, (run) -> copy(run, run.cluster, false, 0)),
-			new Feature("letters, 250 ms a write", 1_500, Features::slowLetters, Features::slowCopy),
-			new Feature("letters of one key", 300, Features::lettersOfOneKey, (run) -> copy(run, run.cluster, true, 0)),
-			new Feature("ordered merge", 500, Features::orderedMerge, (run) -> copy(run, run.cluster, false, 0)));
-
-	private static final int KEYS = 1_000;
+			new Feature("due at one moment", 20_000, CopyFeatures::due, (run) -> copy(run, run.cluster, false, 0)),
+			new Feature("letters, 250 ms a write", 1_500, CopyFeatures::slowLetters, CopyFeatures::slowCopy),
+			new Feature("letters of one key", 300, CopyFeatures::lettersOfOneKey, (run) -> copy(run, run.cluster, true, 0)),
+			new Feature("merge", 500, (run) -> merge(run, Map.of()), (run) -> copy(run, run.cluster, false, 0)),
+			new Feature("ordered merge", 500, (run) -> merge(run, byKey()), (run) -> copy(run, run.cluster, false, 0)));
 
 	private static final Duration SLOW_WRITE = Duration.ofMillis(250);
+
+	/** Just below the default limit of a topic. */
+	private static final int BATCH_BYTES = 1_000_000;
 
 	/** The size of a stack trace in a dead letter. */
 	private static final int TRACE_BYTES = 4_000;
 
 	/** After their sending, records are due in this time, and in the time per record. */
-	private static final Duration UNTIL_DUE = Duration.ofSeconds(25);
+	private static final Duration UNTIL_DUE = Duration.ofSeconds(15);
 
 	private static final Duration UNTIL_DUE_PER_RECORD = Duration.ofNanos(100_000);
 
-	private Features() {
+	private CopyFeatures() {
 	}
 
 	private static Map<String, Object> byKey() {
 		return Map.of("kafka-queue.defaults.ordering", "key");
-	}
-
-	private static void send(FeatureRun run) {
-		run.send((number) -> number % KEYS, UnaryOperator.identity());
-	}
-
-	private static long batches(FeatureRun run, Class<?> listener, Map<String, Object> settings) {
-		send(run);
-		try (ConfigurableApplicationContext _ = run.start(listener, settings)) {
-			return run.endNanos() - run.firstCallNanos();
-		}
-	}
-
-	private static long plainBatches(FeatureRun run) {
-		return batches(run, FeatureRun.PlainBatches.class, Map.of("kafka-queue.enabled", false));
 	}
 
 	/** How late the last record is. */
@@ -77,13 +60,13 @@ final class Features {
 		try (ConfigurableApplicationContext _ = run.start(FeatureRun.Single.class, Map.of())) {
 			Instant due = Instant.now().plus(wait);
 			long dueNanos = System.nanoTime() + wait.toNanos();
-			run.send((number) -> number % KEYS, (record) -> QueueSchedule.at(due, record));
+			run.send((number) -> number % FeatureRun.KEYS, (record) -> QueueSchedule.at(due, record));
 			return run.endNanos() - dueNanos;
 		}
 	}
 
 	private static long slowLetters(FeatureRun run) throws Exception {
-		send(run);
+		run.send();
 		try (SlowWrites relay = new SlowWrites(run.cluster.address(), SLOW_WRITE)) {
 			return letters(run, Map.of("spring.kafka.bootstrap-servers", relay.address()));
 		}
@@ -108,21 +91,23 @@ final class Features {
 		}
 	}
 
-	private static long orderedMerge(FeatureRun run) {
-		send(run);
+	/** From the first call of a letter to the end of the job. */
+	private static long merge(FeatureRun run, Map<String, Object> settings) {
+		run.send();
 		run.setRejects(true);
-		try (ConfigurableApplicationContext context = run.start(FeatureRun.Single.class, byKey())) {
+		try (ConfigurableApplicationContext context = run.start(FeatureRun.Single.class, settings)) {
 			FeatureRun.await(() -> run.cluster.committed(run.topic) >= run.records);
 			run.setRejects(false);
 			DeadLetterJobs jobs = context.getBean(DeadLetterJobs.class);
-			long start = System.nanoTime();
+			jobs.setMergeResults(
+					new JournalMergeResults(context.getBean(Reports.class), context.getBean(DeadLetterBrowser.class)));
 			String id = jobs
 				.start(context.getBean(Queues.class).find(FeatureRun.ID).orElseThrow(),
 						new JobRequest(JobAction.MERGE, LetterFilter.NONE, JobTarget.HANDLER, 0, Long.MAX_VALUE, null,
 								null, "benchmark", null))
 				.id();
 			FeatureRun.await(() -> jobs.find(id).orElseThrow().status().isEnded());
-			return Math.max(System.nanoTime(), run.endNanos()) - start;
+			return Math.max(System.nanoTime(), run.endNanos()) - run.firstCallNanos();
 		}
 	}
 
@@ -133,17 +118,11 @@ final class Features {
 	 * @param headerBytes what it adds to each record
 	 */
 	private static long copy(FeatureRun run, Cluster target, boolean awaitsEach, int headerBytes) throws Exception {
-		send(run);
+		run.send();
 		String copies = run.topic + "-copy";
 		run.cluster.create(copies, FeatureRun.PARTITIONS);
-		try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(
-				Map.of(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, run.cluster.address(),
-						ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest"),
-				new ByteArrayDeserializer(), new ByteArrayDeserializer());
-				KafkaProducer<byte[], byte[]> producer = target.producer()) {
-			consumer.assign(IntStream.range(0, FeatureRun.PARTITIONS)
-				.mapToObj((partition) -> new TopicPartition(run.topic, partition))
-				.toList());
+		try (KafkaConsumer<byte[], byte[]> consumer = run.bareConsumer();
+				KafkaProducer<byte[], byte[]> producer = target.producer(BATCH_BYTES)) {
 			producer.send(new ProducerRecord<>(copies, FeatureRun.VALUE)).get();
 			long start = 0;
 			for (int copied = 0; copied < run.records;) {
@@ -160,21 +139,6 @@ final class Features {
 			producer.flush();
 			return System.nanoTime() - start;
 		}
-	}
-
-	/**
-	 * A feature.
-	 *
-	 * @param records its usual size
-	 */
-	record Feature(String name, int records, Timed queue, Timed floor) {
-	}
-
-	interface Timed {
-
-		/** Does the work, and returns its time. */
-		long nanos(FeatureRun run) throws Exception;
-
 	}
 
 }
