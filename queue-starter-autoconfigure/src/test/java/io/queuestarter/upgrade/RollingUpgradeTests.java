@@ -44,8 +44,8 @@ import static org.assertj.core.api.Assertions.assertThat;
  * <p>
  * One record of each partition fails until the end, so every handover depends on the
  * commit metadata. Each version ends a pause and continues a job of the other. The
- * upgrade is then rolled back. A push queue has an open gap meanwhile. A second upgrade
- * with a kill is a variant, and the long run adds the consumer protocol.
+ * upgrade is then rolled back. A push queue has an open gap meanwhile. The preset and a
+ * second upgrade with a kill are variants, and the long run adds the consumer protocol.
  * {@link DeferredKeysUpgradeTests} has the upgrade with key order.
  */
 @Tag("slow")
@@ -154,7 +154,8 @@ class RollingUpgradeTests {
 	static Stream<Arguments> cases() {
 		return Stream.of("classic", "consumer")
 			.limit(Effort.of(1, 2))
-			.flatMap((protocol) -> Stream.of(Arguments.of(true, protocol), Arguments.of(false, protocol)));
+			.flatMap((protocol) -> Stream.of(Arguments.of(false, protocol), Arguments.of(true, protocol)))
+			.limit(Effort.HAS_VARIANTS ? Long.MAX_VALUE : 1);
 	}
 
 	/** Each version must find in the other's journal what became of a record. */

@@ -107,8 +107,8 @@ public final class Rereader implements PollStep {
 			}
 		}
 		// Quick workers need less than a millisecond for what a pass has just given them.
-		this.nanosUntilDue = this.named.isEmpty() ? NO_DEADLINE
-				: !isBusy(nowNanos) ? IDLE_NANOS : (nowNanos - this.busyNanos < SOON_NANOS) ? SHORTEST_NANOS : SOON_NANOS;
+		this.nanosUntilDue = this.named.isEmpty() ? NO_DEADLINE : !isBusy(nowNanos) ? IDLE_NANOS
+				: (nowNanos - this.busyNanos < SOON_NANOS) ? SHORTEST_NANOS : SOON_NANOS;
 		if (!this.named.isEmpty()) {
 			this.cursors.keySet().retainAll(this.named);
 			this.named.forEach((id) -> this.cursors.computeIfAbsent(id, (same) -> new Cursor(id, nowNanos)));

@@ -30,7 +30,8 @@ final class CopyFeatures {
 	static final List<Feature> ALL = List.of(
 			new Feature("due at one moment", 20_000, CopyFeatures::due, (run) -> copy(run, run.cluster, false, 0)),
 			new Feature("letters, 250 ms a write", 1_500, CopyFeatures::slowLetters, CopyFeatures::slowCopy),
-			new Feature("letters of one key", 300, CopyFeatures::lettersOfOneKey, (run) -> copy(run, run.cluster, true, 0)),
+			new Feature("letters of one key", 300, CopyFeatures::lettersOfOneKey,
+					(run) -> copy(run, run.cluster, true, 0)),
 			new Feature("merge", 500, (run) -> merge(run, Map.of()), (run) -> copy(run, run.cluster, false, 0)),
 			new Feature("ordered merge", 500, (run) -> merge(run, byKey()), (run) -> copy(run, run.cluster, false, 0)));
 

@@ -13,9 +13,9 @@ import org.knowm.xchart.CategoryChart;
 import org.knowm.xchart.CategoryChartBuilder;
 
 /**
- * Times each feature beside its floor, at a usual size and at ten times
- * that. The system property {@code features} selects them by a regular expression, and
- * {@code factors} names other sizes, such as {@code 1,50}.
+ * Times each feature beside its floor, at a usual size and at ten times that. The system
+ * property {@code features} selects them by a regular expression, and {@code factors}
+ * names other sizes, such as {@code 1,50}.
  */
 public final class FeatureLoad {
 

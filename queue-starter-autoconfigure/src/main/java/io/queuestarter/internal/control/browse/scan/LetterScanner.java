@@ -83,10 +83,8 @@ public final class LetterScanner implements AutoCloseable {
 	}
 
 	private static LogReader newReader(ReadAccess access) {
-		return new LogReader(access.cluster(),
-				Map.of(ConsumerConfig.ISOLATION_LEVEL_CONFIG, access.isolation().toString(),
-						ConsumerConfig.RETRY_BACKOFF_MS_CONFIG, BACKOFF_MILLIS),
-				POLL_TIMEOUT);
+		return new LogReader(access.cluster(), Map.of(ConsumerConfig.ISOLATION_LEVEL_CONFIG,
+				access.isolation().toString(), ConsumerConfig.RETRY_BACKOFF_MS_CONFIG, BACKOFF_MILLIS), POLL_TIMEOUT);
 	}
 
 	/**
