@@ -50,8 +50,8 @@ final class ClusterProducers implements CopyProducers {
 	 */
 	private static final int JOB_TIMEOUT_MILLIS = 120_000;
 
-	/** Timeout of each request with which {@link #hasOutage} checks the cluster. */
-	private static final Duration OUTAGE_CHECK_TIMEOUT = Duration.ofSeconds(3);
+	/** Timeout of each request that only checks the cluster or a topic. */
+	private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(3);
 
 	/**
 	 * A request has one batch for each partition, and only one request is under way. So
@@ -61,9 +61,10 @@ final class ClusterProducers implements CopyProducers {
 
 	/**
 	 * So many partitions get large batches, because even a batch with one record takes
-	 * its full size. With two batches each, that is a sixteenth of the heap at most.
+	 * its full size. With two batches each, that is under a twentieth of the heap, and
+	 * leaves a quarter of the producer's buffer free.
 	 */
-	private static final int MAX_LARGE_BATCHES = 64;
+	private static final int MAX_LARGE_BATCHES = 48;
 
 	private final KafkaUsers users;
 
@@ -138,8 +139,15 @@ final class ClusterProducers implements CopyProducers {
 				|| ClientProperties.limitsBatches(this.users.producerProperties())) {
 			return false;
 		}
-		return setting(topic, user.topics().withDenialBackoff(), TopicConfig.MAX_MESSAGE_BYTES_CONFIG)
-			.orElse(0) >= LARGE_BATCH_BYTES;
+		try {
+			return setting(topic, user.topics().withDenialBackoff().withTimeout(CHECK_TIMEOUT),
+					TopicConfig.MAX_MESSAGE_BYTES_CONFIG)
+				.orElse(0) >= LARGE_BATCH_BYTES;
+		}
+		catch (ClusterException ex) {
+			LOGGER.debug("'{}' gets small batches, because its settings are unknown", topic.name(), ex);
+			return false;
+		}
 	}
 
 	/** A number among the settings of a topic, unless it may not be read. */
@@ -257,7 +265,7 @@ final class ClusterProducers implements CopyProducers {
 		Writer writer = this.writers.get(topic);
 		TopicAdmin admin = ((writer != null) ? writer.user() : this.users.consumer()).topics()
 			.withDenialBackoff()
-			.withTimeout(OUTAGE_CHECK_TIMEOUT);
+			.withTimeout(CHECK_TIMEOUT);
 		try {
 			TopicState state = admin.state(topic);
 			return lacksReplicas(state, admin)

@@ -100,12 +100,13 @@ final class Admitter implements PollStep {
 	 * Workers do not interrupt Kafka's poll, so it is short while a paused partition may
 	 * resume at any moment. If all are paused, the thread waits for the workers' signal
 	 * instead. But no signal comes when a full commit metadata has room again, pending
-	 * records must be evicted, or a lower priority may start.
+	 * records must be evicted, a few bytes are free, or a lower priority may start.
 	 */
 	private long nanosUntilRoomCheck() {
 		if (this.flowControl.isAllPaused() && !this.flowControl.isMetadataFull()
 				&& !this.flowControl.isBlockedByPending()) {
-			return this.flowControl.hasLowerPriority() ? SOON_NANOS : LONGEST_WAIT_NANOS;
+			return (this.flowControl.hasLowerPriority() || this.flowControl.isFlowingAtByteLimit()) ? SOON_NANOS
+					: LONGEST_WAIT_NANOS;
 		}
 		return this.flowControl.awaitsCapacity() ? SOON_NANOS : NO_DEADLINE;
 	}

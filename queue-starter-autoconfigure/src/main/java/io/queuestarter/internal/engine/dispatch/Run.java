@@ -14,9 +14,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class Run<T> {
 
-	final TaskQueue<T> queue;
+	/** Set once, under the dispatcher's lock. */
+	private @Nullable TaskQueue<T> queue;
 
-	final int slot;
+	/** Set with the queue. */
+	int slot;
 
 	final long startNanos;
 
@@ -28,11 +30,18 @@ final class Run<T> {
 	/** Worker thread only; the number of tasks that have succeeded. */
 	int succeeded;
 
-	Run(TaskQueue<T> queue, int slot, List<@Nullable T> later, long startNanos) {
-		this.queue = queue;
-		this.slot = slot;
+	Run(List<@Nullable T> later, long startNanos) {
 		this.later = later;
 		this.startNanos = startNanos;
+	}
+
+	void begin(TaskQueue<T> source, int occupied) {
+		this.queue = source;
+		this.slot = occupied;
+	}
+
+	TaskQueue<T> queue() {
+		return Objects.requireNonNull(this.queue);
 	}
 
 	/** Number of the tasks after the first, claimed or not. */

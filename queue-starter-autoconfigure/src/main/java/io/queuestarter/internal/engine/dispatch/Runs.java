@@ -35,7 +35,7 @@ final class Runs<T> {
 	private @Nullable RunRules<T> rules;
 
 	/** The runs that may have tasks left, the oldest first. */
-	private final List<Run<T>> open = new ArrayList<>();
+	private final ArrayList<Run<T>> open = new ArrayList<>();
 
 	private int length = 1;
 
@@ -67,16 +67,25 @@ final class Runs<T> {
 		return this.rules != null && this.rules.hasSucceeded().test(task);
 	}
 
-	/** Takes the next tasks of the queue whose turn it is. */
-	Run<T> begin(TaskQueue<T> queue, long nowNanos) {
-		int later = (queue.regular && !queue.yields) ? Math.min(length(), queue.tasks.size()) - 1 : 0;
-		if (later <= 0 || this.queues == null || !watch(LONGEST_NANOS)) {
-			return new Run<>(queue, this.dispatcher.take(queue), List.of(), nowNanos);
+	/**
+	 * Takes the next tasks of the queue whose turn it is, or returns null. It allocates
+	 * first, because an {@code OutOfMemoryError} during a turn would strand that queue.
+	 */
+	@Nullable Run<T> begin(long nowNanos) {
+		int most = Math.min(length(), this.dispatcher.waitingTasks.regular()) - 1;
+		boolean isLong = most > 0 && watch(LONGEST_NANOS);
+		List<@Nullable T> later = isLong ? new ArrayList<>(most) : List.of();
+		Run<T> run = new Run<>(later, nowNanos);
+		this.open.ensureCapacity(this.open.size() + 1);
+		TaskQueue<T> queue = this.dispatcher.waitingTasks.next();
+		if (queue == null) {
+			return null;
 		}
-		List<@Nullable T> tasks = new ArrayList<>(later);
-		Run<T> run = new Run<>(queue, this.dispatcher.take(queue), tasks, nowNanos);
-		this.open.add(run);
-		this.queues.takeMore(queue, later, tasks);
+		run.begin(queue, this.dispatcher.take(queue));
+		if (isLong && this.queues != null && queue.regular && !queue.yields && !queue.tasks.isEmpty()) {
+			this.open.add(run);
+			this.queues.takeMore(queue, Math.min(most, queue.tasks.size()), later);
+		}
 		return run;
 	}
 
@@ -99,7 +108,7 @@ final class Runs<T> {
 	private void takeBack(Run<T> run) {
 		List<T> rest = run.takeRest();
 		if (this.queues != null && !rest.isEmpty()) {
-			this.queues.putBack(run.queue, rest);
+			this.queues.putBack(run.queue(), rest);
 		}
 	}
 

@@ -70,7 +70,7 @@ final class SingleTaskWorkers<T> implements Runnable {
 	 */
 	private @Nullable Run<T> next(@Nullable Run<T> ended, boolean freesSlot) {
 		long now = this.dispatcher.runs.nanoTime();
-		Run<T> run = null;
+		Run<T> run;
 		int workersToStart;
 		boolean lowMarkReached;
 		this.dispatcher.lock.lock();
@@ -82,13 +82,12 @@ final class SingleTaskWorkers<T> implements Runnable {
 				}
 				this.dispatcher.runs.ended(ended, now);
 			}
-			TaskQueue<T> queue = this.dispatcher.mayCall() ? this.dispatcher.waitingTasks.next() : null;
-			if (queue != null) {
-				run = this.dispatcher.runs.begin(queue, now);
+			run = this.dispatcher.mayCall() ? this.dispatcher.runs.begin(now) : null;
+			if (run != null) {
 				this.dispatcher.workers.callBegins();
 			}
 			workersToStart = this.dispatcher.reserveWorkers();
-			lowMarkReached = run != null && this.dispatcher.waitingTasks.isAtLowMark(run.queue, 1 + run.laterTasks());
+			lowMarkReached = run != null && this.dispatcher.waitingTasks.isAtLowMark(run.queue(), 1 + run.laterTasks());
 		}
 		finally {
 			this.dispatcher.lock.unlock();

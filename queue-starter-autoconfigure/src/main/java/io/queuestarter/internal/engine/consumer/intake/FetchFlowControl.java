@@ -164,7 +164,7 @@ public final class FetchFlowControl {
 				partition.range().memory().noteBlocked();
 			}
 		}
-		this.readAhead.choose(this.busy, this.pendingBytes);
+		this.readAhead.choose(this.busy, this.pendingBytes, this.time.nanoTime());
 		this.busy.removeIf(RangeReader::isIdle);
 	}
 
@@ -357,6 +357,20 @@ public final class FetchFlowControl {
 	public boolean isMetadataFull() {
 		for (RangeReader partition : this.busy) {
 			if (partition.isPaused() && !partition.ledger().isFull() && partition.range().window().isFull()) {
+				return true;
+			}
+		}
+		return false;
+	}
+
+	/**
+	 * Whether a partition takes records as fast as others free their memory. A few small
+	 * records do not wake the consumer.
+	 */
+	public boolean isFlowingAtByteLimit() {
+		for (RangeReader partition : this.busy) {
+			if (partition.isPaused() && partition.range().memory().isNearlySpent()
+					&& partition.isFlowing(this.time.nanoTime())) {
 				return true;
 			}
 		}

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 import org.apache.kafka.clients.consumer.Consumer;
@@ -31,6 +32,9 @@ import io.queuestarter.internal.engine.ledger.PartitionLedger;
  */
 public final class RangeReader {
 
+	/** A range flows for this long after a record has entered its ledger. */
+	private static final long FLOWING_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
 	private final PartitionRange range;
 
 	private final IntakeCounts counts;
@@ -41,6 +45,9 @@ public final class RangeReader {
 	private long reached = -1;
 
 	private boolean paused;
+
+	/** When a pending record last entered the ledger, or null. */
+	private @Nullable Long admittedNanos;
 
 	/** Whether the range is fetched although a limit has paused it. */
 	private boolean readsAhead;
@@ -218,6 +225,11 @@ public final class RangeReader {
 		this.paused = paused;
 	}
 
+	/** Whether it has just taken records, so that a limit will hold it only briefly. */
+	boolean isFlowing(long nowNanos) {
+		return this.admittedNanos != null && nowNanos - this.admittedNanos < FLOWING_NANOS;
+	}
+
 	boolean readsAhead() {
 		return this.readsAhead;
 	}
@@ -267,7 +279,8 @@ public final class RangeReader {
 	List<Delivery> admit(int maxRecords, LaneSorter lanes, TimeSource time) {
 		long nowNanos = time.nanoTime();
 		BacklogStrategy backlogs = this.range.backlogs();
-		Admitted admitted = new Admitted(Math.min(maxRecords, this.pending.size()), lanes);
+		int before = this.pending.size();
+		Admitted admitted = new Admitted(Math.min(maxRecords, before), lanes);
 		while (admitted.toDispatch.size() < Math.min(maxRecords, this.allowed) && !this.isHeld
 				&& !this.pending.isEmpty() && !lacksRoom() && nanosUntilDue(time) == 0) {
 			Delivery delivery = backlogs.admit(this.range, this.pending.first(), admitted, nowNanos);
@@ -275,6 +288,9 @@ public final class RangeReader {
 				admitted.add(delivery);
 			}
 			this.pending.removeFirst();
+		}
+		if (this.pending.size() < before) {
+			this.admittedNanos = nowNanos;
 		}
 		// Skips restored records, so that the first unsettled record is the head and its
 		// settlement is signalled.

@@ -61,15 +61,15 @@ final class ReadAhead {
 	}
 
 	/** Decides which of the full partitions are fetched. */
-	void choose(Collection<RangeReader> busy, long pendingBytes) {
+	void choose(Collection<RangeReader> busy, long pendingBytes, long nowNanos) {
 		long maxAheadBytes = this.limits.pendingBytes() / 2;
 		// Pending records are evicted above limits.pendingBytes(), so the next poll must
 		// fit into three quarters of that limit.
 		long freeBytes = maxAheadBytes + maxAheadBytes / 2 - pendingBytes;
 		long aheadBytes = 0;
 		for (RangeReader partition : busy) {
-			partition.setReadsAhead(
-					this.isNeeded && partition.pending().pollBytes() <= freeBytes && needsMoreRecords(partition));
+			partition.setReadsAhead(this.isNeeded && partition.pending().pollBytes() <= freeBytes
+					&& needsMoreRecords(partition, nowNanos));
 			// A lower priority must not delay the fetch of a higher one.
 			aheadBytes += (partition.readsAhead() && !PriorityCheck.isLowerPriority(partition))
 					? partition.pending().bytes() : 0;
@@ -83,9 +83,10 @@ final class ReadAhead {
 	 * the partition as full, whereas {@code queues().isPaused()} means that its
 	 * processing is paused.
 	 */
-	private static boolean needsMoreRecords(RangeReader partition) {
+	private static boolean needsMoreRecords(RangeReader partition, long nowNanos) {
 		PartitionRange range = partition.range();
-		boolean isFlowing = !partition.isHeld() && !partition.isHeldByCrashSearch() && !range.queues().isPaused();
+		boolean isFlowing = !partition.isHeld() && !partition.isHeldByCrashSearch() && !range.queues().isPaused()
+				&& (!range.window().isFull() || partition.isFlowing(nowNanos));
 		return partition.isPaused() && partition.usesQueueBuffer() && isFlowing && !partition.isAtEnd()
 				&& partition.pending().bytes() < partition.pending().recentBytes();
 	}

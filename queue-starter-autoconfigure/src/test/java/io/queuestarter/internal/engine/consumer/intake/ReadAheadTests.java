@@ -1,7 +1,9 @@
 package io.queuestarter.internal.engine.consumer.intake;
 
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -46,8 +48,18 @@ class ReadAheadTests {
 
 	private final List<Integer> occupied = new ArrayList<>();
 
+	/** Records that stay unsettled, at each thousandth offset from {@link #holdsFrom}. */
+	private final Deque<Delivery> held = new ArrayDeque<>();
+
+	private long holdsFrom = Long.MAX_VALUE;
+
 	private final Dispatcher<Delivery> dispatcher = new Dispatcher<>(100, 0, Runnable::run, (delivery, slot) -> {
-		delivery.settle(DeliveryState.QUEUED);
+		if (delivery.offset() >= this.holdsFrom && delivery.offset() % 1000 == 0) {
+			this.held.add(delivery);
+		}
+		else {
+			delivery.settle(DeliveryState.QUEUED);
+		}
 		this.occupied.add(slot);
 		return false;
 	}, () -> {
@@ -101,6 +113,32 @@ class ReadAheadTests {
 
 		assertThat(run(2000)).isGreaterThan(slots * 1900);
 		assertThat(this.mostPending).isLessThan(BUFFER + 3 * MEGABYTE);
+		assertThat(this.longestWithoutOther).isLessThan(250);
+	}
+
+	@Test
+	void windowThatIsFullButMovesIsReadAhead() {
+		this.holdsFrom = 0;
+		begin(40);
+		run(6000);
+
+		int processed = 0;
+		for (int step = 0; step < 160; step++) {
+			this.held.remove().settle(DeliveryState.QUEUED);
+			processed += run(25);
+		}
+
+		assertThat(processed).isGreaterThan(130_000);
+	}
+
+	@Test
+	void windowThatStandsStillDelaysOthersOnlyBriefly() {
+		this.holdsFrom = 100_000;
+		begin(40);
+
+		run(10_000);
+
+		assertThat(this.intake.requirePartition(HOT).reader().range().window().isFull()).isTrue();
 		assertThat(this.longestWithoutOther).isLessThan(250);
 	}
 
