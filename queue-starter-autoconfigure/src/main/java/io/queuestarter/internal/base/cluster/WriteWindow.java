@@ -10,13 +10,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the bytes that a writer has sent without an answer to what the brokers have
- * lately accepted in one or two seconds. Under a quota, more records would wait in the
+ * lately accepted in about a second. Under a quota, more records would wait in the
  * producer until they time out, and some of them would be written nevertheless.
  * <em>Thread-safe.</em>
  * <p>
  * Written bytes are counted in periods of three seconds. The limit is 128 KiB plus a
- * third of the bytes of the current and the previous period, and at most 16 MiB. For
- * example, 3 MiB in the previous period and 1.5 MiB in the current one allow 1.5 MiB plus
+ * sixth of the bytes of the current and the previous period, and at most 16 MiB. For
+ * example, 3 MiB in the previous period and 1.5 MiB in the current one allow 768 KiB plus
  * 128 KiB.
  */
 public final class WriteWindow {
@@ -29,10 +29,11 @@ public final class WriteWindow {
 	private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(3);
 
 	/**
-	 * Only a third of the written bytes counts, because Kafka allows a burst of ten
-	 * seconds before it throttles.
+	 * Only a sixth of the written bytes counts, because Kafka allows a burst of ten
+	 * seconds before it throttles, and then delays the next request for all of the
+	 * excess.
 	 */
-	private static final int WRITTEN_BYTES_DIVISOR = 3;
+	private static final int WRITTEN_BYTES_DIVISOR = 6;
 
 	private final LongSupplier nanoTime;
 

@@ -18,9 +18,9 @@ import io.queuestarter.internal.control.Queues;
 /** Push queues, each beside a bare client that makes the same requests. */
 final class PushFeatures {
 
-	static final List<Feature> ALL = List.of(feature("push by HTTP", 10_000, PushReceiver::http, 1),
-			feature("push by gRPC", 10_000, PushReceiver::grpc, 1),
-			feature("200 push queues", 2_000, PushReceiver::http, 200));
+	static final List<Feature> ALL = List.of(feature("push by HTTP", 10_000, EmptyService::http, 1),
+			feature("push by gRPC", 10_000, EmptyService::grpc, 1),
+			feature("200 push queues", 2_000, EmptyService::http, 200));
 
 	/** The default of {@code dispatch.max-in-flight}. */
 	private static final int IN_FLIGHT = 250;
@@ -34,7 +34,7 @@ final class PushFeatures {
 
 	/** All queues read one topic. Its records are sent once they have started. */
 	private static long push(FeatureRun run, Protocol protocol, int queues) throws IOException {
-		try (PushReceiver receiver = protocol.start(() -> run.handle(1))) {
+		try (EmptyService receiver = protocol.start(() -> run.handle(1))) {
 			Map<String, Object> settings = new HashMap<>();
 			for (int number = 0; number < queues; number++) {
 				String prefix = "kafka-queue.listeners.q" + number;
@@ -55,7 +55,7 @@ final class PushFeatures {
 	private static long bare(FeatureRun run, Protocol protocol) throws IOException {
 		run.send((number) -> number, UnaryOperator.identity());
 		Semaphore slots = new Semaphore(IN_FLIGHT);
-		try (PushReceiver receiver = protocol.start(() -> run.handle(1));
+		try (EmptyService receiver = protocol.start(() -> run.handle(1));
 				KafkaConsumer<byte[], byte[]> consumer = run.bareConsumer()) {
 			for (int sent = 0; sent < run.records;) {
 				for (int polled = consumer.poll(Duration.ofMillis(100)).count(); polled > 0; polled--, sent++) {
@@ -69,7 +69,7 @@ final class PushFeatures {
 
 	private interface Protocol {
 
-		PushReceiver start(Runnable onRecord) throws IOException;
+		EmptyService start(Runnable onRecord) throws IOException;
 
 	}
 

@@ -10,6 +10,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
 
@@ -35,13 +36,13 @@ import org.jspecify.annotations.Nullable;
  * @param client sends a record as a bare client would, and runs the argument after the
  * answer
  */
-record PushReceiver(String url, Consumer<Runnable> client, Runnable stop) implements AutoCloseable {
+record EmptyService(String url, Consumer<Runnable> client, Runnable stop) implements AutoCloseable {
 
 	private static final InetSocketAddress ANY_PORT = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
 
 	private static final int WAITING_CONNECTIONS = 4096;
 
-	static PushReceiver http(Runnable onRecord) throws IOException {
+	static EmptyService http(Runnable onRecord) throws IOException {
 		// By default, the server closes all but 200 connections after their answers.
 		System.setProperty("sun.net.httpserver.maxIdleConnections", "100000");
 		HttpServer server = HttpServer.create(ANY_PORT, WAITING_CONNECTIONS, "/", (exchange) -> {
@@ -57,15 +58,16 @@ record PushReceiver(String url, Consumer<Runnable> client, Runnable stop) implem
 		HttpRequest request = HttpRequest.newBuilder(URI.create(url))
 			.POST(HttpRequest.BodyPublishers.ofByteArray(FeatureRun.VALUE))
 			.build();
-		return new PushReceiver(url, (answered) -> {
-			Future<?> unused = client.sendAsync(request, HttpResponse.BodyHandlers.discarding()).thenRun(answered);
+		return new EmptyService(url, (answered) -> {
+			CompletableFuture<?> answer = client.sendAsync(request, HttpResponse.BodyHandlers.discarding());
+			Future<?> unused = answer.thenRun(answered);
 		}, () -> {
 			client.shutdownNow();
 			server.stop(0);
 		});
 	}
 
-	static PushReceiver grpc(Runnable onRecord) throws IOException {
+	static EmptyService grpc(Runnable onRecord) throws IOException {
 		Server server = NettyServerBuilder.forAddress(ANY_PORT)
 			.directExecutor()
 			.fallbackHandlerRegistry(new AnyMethod(onRecord))
@@ -74,7 +76,7 @@ record PushReceiver(String url, Consumer<Runnable> client, Runnable stop) implem
 		String address = "localhost:" + server.getPort();
 		ManagedChannel channel = Grpc.newChannelBuilder(address, InsecureChannelCredentials.create()).build();
 		MethodDescriptor<byte[], byte[]> method = method("bare/send");
-		return new PushReceiver("grpc://" + address, (answered) -> {
+		return new EmptyService("grpc://" + address, (answered) -> {
 			ClientCall<byte[], byte[]> call = channel.newCall(method, CallOptions.DEFAULT);
 			call.start(new ClientCall.Listener<>() {
 				@Override
