@@ -11,6 +11,8 @@ import java.util.stream.Stream;
 import org.knowm.xchart.BitmapEncoder;
 import org.knowm.xchart.CategoryChart;
 import org.knowm.xchart.CategoryChartBuilder;
+import org.knowm.xchart.CategorySeries.CategorySeriesRenderStyle;
+import org.knowm.xchart.style.AxesChartStyler.TextAlignment;
 
 /**
  * Times each feature beside its floor, at a usual size and at ten times that. The system
@@ -49,13 +51,15 @@ public final class FeatureLoad {
 	}
 
 	private static void draw(Map<String, Double> ratios) throws IOException {
-		CategoryChart chart = new CategoryChartBuilder().width(900)
-			.height(460)
+		CategoryChart chart = new CategoryChartBuilder().width(1000)
+			.height(560)
 			.title("Time of the queue at ten times the usual size")
-			.yAxisTitle("times its floor")
+			.yAxisTitle("times its floor, logarithmic")
 			.build();
-		chart.getStyler().setXAxisLabelRotation(60).setYAxisDecimalPattern("0.0").setYAxisMin(0.0);
-		chart.getStyler().setLabelsVisible(true).setChartBackgroundColor(Color.WHITE).setLegendVisible(false);
+		chart.getStyler().setXAxisLabelRotation(90).setYAxisDecimalPattern("0.0").setYAxisLogarithmic(true);
+		chart.getStyler().setXAxisLabelAlignmentVertical(TextAlignment.Right).setXAxisTickMarkSpacingHint(1);
+		chart.getStyler().setChartBackgroundColor(Color.WHITE).setLegendVisible(false);
+		chart.getStyler().setDefaultSeriesRenderStyle(CategorySeriesRenderStyle.Scatter).setMarkerSize(12);
 		chart.addSeries("queue", List.copyOf(ratios.keySet()), List.copyOf(ratios.values()));
 		BitmapEncoder.saveBitmap(chart, "features.png", BitmapEncoder.BitmapFormat.PNG);
 	}
