@@ -143,7 +143,7 @@ public final class ConsumerWiring {
 				// 5. Admit records. The crash search is first, because it decides which may start.
 				crashSearch,
 				sideCatchUp::proceed,
-				new MergedLetters(() -> queue.checkLetters(rangesOf), committer.schedule(), time.nanoTime()),
+				new MergedLetters(queue, () -> queue.checkLetters(rangesOf), committer.schedule(), time.nanoTime()),
 				(now) -> flowControl.measureReadAheadIfDue(positions, now),
 				new ReadFirst(flowControl, positions)::update,
 				admitter,

@@ -6,6 +6,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 import io.queuestarter.internal.engine.consumer.commit.CommitSchedule;
+import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.step.PollStep;
 
@@ -20,7 +21,18 @@ final class MergedLetters implements PollStep {
 	/** For this long after a letter has come or gone, the next is likely to follow. */
 	private static final long BUSY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
+	/**
+	 * The longest poll of an idle consumer. The side topic of the first letters is read
+	 * only after it, and nothing else may end it.
+	 */
+	private static final long IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+	/** All idle queues of a process together poll 50 times a second at most. */
+	private static final long IDLE_NANOS_PER_QUEUE = TimeUnit.MILLISECONDS.toNanos(20);
+
 	private final Supplier<List<Delivery>> check;
+
+	private final ConsumerHost queue;
 
 	private final CommitSchedule commits;
 
@@ -32,7 +44,8 @@ final class MergedLetters implements PollStep {
 	 * Creates the step.
 	 * @param check has the letters checked whose turn has come, and returns them
 	 */
-	MergedLetters(Supplier<List<Delivery>> check, CommitSchedule commits, long nowNanos) {
+	MergedLetters(ConsumerHost queue, Supplier<List<Delivery>> check, CommitSchedule commits, long nowNanos) {
+		this.queue = queue;
 		this.check = check;
 		this.commits = commits;
 		this.busyUntilNanos = nowNanos;
@@ -51,7 +64,11 @@ final class MergedLetters implements PollStep {
 
 	@Override
 	public long nanosUntilDue(long nowNanos) {
-		return (nowNanos - this.busyUntilNanos < 0) ? SOON_NANOS : NO_DEADLINE;
+		if (nowNanos - this.busyUntilNanos < 0) {
+			return SOON_NANOS;
+		}
+		return this.queue.isOrdered() ? Math.max(IDLE_NANOS, IDLE_NANOS_PER_QUEUE * this.queue.queueCount())
+				: NO_DEADLINE;
 	}
 
 }

@@ -403,7 +403,12 @@ public final class Consumers implements ConsumerHost {
 	 */
 	@Override
 	public boolean mayKeepCalls() {
-		return !this.settings.properties().isOrdered() && this.settings.adopted() == null && !this.hasRebalanceListener;
+		return !isOrdered() && this.settings.adopted() == null && !this.hasRebalanceListener;
+	}
+
+	@Override
+	public boolean isOrdered() {
+		return this.settings.properties().isOrdered();
 	}
 
 	/**

@@ -92,7 +92,7 @@ final class CopyFeatures {
 		}
 	}
 
-	/** From the first call of a letter to the end of the job. */
+	/** From the start of the job to its end. */
 	private static long merge(FeatureRun run, Map<String, Object> settings) {
 		run.send();
 		run.setRejects(true);
@@ -102,13 +102,15 @@ final class CopyFeatures {
 			DeadLetterJobs jobs = context.getBean(DeadLetterJobs.class);
 			jobs.setMergeResults(
 					new JournalMergeResults(context.getBean(Reports.class), context.getBean(DeadLetterBrowser.class)));
+			long start = System.nanoTime();
 			String id = jobs
 				.start(context.getBean(Queues.class).find(FeatureRun.ID).orElseThrow(),
 						new JobRequest(JobAction.MERGE, LetterFilter.NONE, JobTarget.HANDLER, 0, Long.MAX_VALUE, null,
 								null, "benchmark", null))
 				.id();
 			FeatureRun.await(() -> jobs.find(id).orElseThrow().status().isEnded());
-			return Math.max(System.nanoTime(), run.endNanos()) - run.firstCallNanos();
+			System.out.println("DBG first " + (run.firstCallNanos()-start)/1000000 + " last " + (run.endNanos()-start)/1000000 + " end " + (System.nanoTime()-start)/1000000);
+			return Math.max(System.nanoTime(), run.endNanos()) - start;
 		}
 	}
 

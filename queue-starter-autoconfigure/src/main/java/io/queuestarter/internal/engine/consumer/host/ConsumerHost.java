@@ -61,6 +61,10 @@ public interface ConsumerHost {
 	default void holdsRecords() {
 	}
 
+	default boolean isOrdered() {
+		return false;
+	}
+
 	/** The attempts of an ordered queue whose handler has not returned. */
 	default List<Attempt> callsWithKeys() {
 		return List.of();
