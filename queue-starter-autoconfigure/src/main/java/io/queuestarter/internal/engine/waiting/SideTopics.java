@@ -66,6 +66,9 @@ public final class SideTopics {
 	 */
 	private volatile Map<TopicPartition, TopicPartition> sourcePartitions = Map.of();
 
+	/** Volatile; whether a topic has got records since the readers were last decided. */
+	private volatile boolean awaitsReaders;
+
 	/** Volatile; topics to read whose source does not exist. */
 	private volatile Set<String> orphans = Set.of();
 
@@ -137,6 +140,7 @@ public final class SideTopics {
 	public void markForReading(String topic) {
 		if (this.withRecords.add(topic)) {
 			readSideOf(role(topic));
+			this.awaitsReaders = true;
 			this.listener.run();
 		}
 	}
@@ -250,6 +254,12 @@ public final class SideTopics {
 		if (!found.equals(this.sourcePartitions)) {
 			this.sourcePartitions = OrderedCopy.of(found);
 		}
+		this.awaitsReaders = false;
+	}
+
+	/** Whether {@link #sourcePartitions()} is about to change. */
+	public boolean awaitsReaders() {
+		return this.awaitsReaders;
 	}
 
 	/**

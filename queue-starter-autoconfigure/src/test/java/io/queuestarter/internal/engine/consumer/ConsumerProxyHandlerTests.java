@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.Executors;
 
 import org.apache.kafka.clients.consumer.Consumer;
@@ -28,6 +29,7 @@ import io.queuestarter.internal.engine.queue.runtime.ManualRuntime;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.internal.engine.reread.Readers;
+import io.queuestarter.internal.engine.waiting.SideTopics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
@@ -43,7 +45,7 @@ class ConsumerProxyHandlerTests {
 
 	private static final TopicPartition P1 = new TopicPartition("orders", 1);
 
-	private final ScriptedConsumer kafka = new ScriptedConsumer();
+	private ScriptedConsumer kafka = new ScriptedConsumer();
 
 	private final QueueRuntime runtime = ManualRuntime.withoutCluster(TimeSource.SYSTEM,
 			Executors.newSingleThreadScheduledExecutor(), (worker) -> new Thread(worker).start(),
@@ -51,14 +53,25 @@ class ConsumerProxyHandlerTests {
 				throw new IllegalStateException("No copy is expected");
 			});
 
-	private final Queue queue = new Queue(settings(), "group", List.of("orders"), new ConsumerOverrides(null, Map.of()),
-			this.runtime);
+	private Queue queue;
 
-	private final Consumer<byte[], byte[]> consumer = this.queue.createConsumer(() -> this.kafka, Readers.NONE,
-			OffsetReset.BY_CLIENT);
+	private Consumer<byte[], byte[]> consumer;
 
 	@BeforeEach
-	void runWithoutControl() {
+	void start() {
+		runWithoutControl(settings());
+	}
+
+	private void restartWith(Map<String, String> properties) {
+		this.consumer.close();
+		this.queue.close();
+		this.kafka = new ScriptedConsumer();
+		runWithoutControl(Settings.of(properties, false));
+	}
+
+	private void runWithoutControl(QueueSettings settings) {
+		this.queue = new Queue(settings, "group", List.of("orders"), new ConsumerOverrides(null, Map.of()), this.runtime);
+		this.consumer = this.queue.createConsumer(() -> this.kafka, Readers.NONE, OffsetReset.BY_CLIENT);
 		this.queue.pausesAndLimits().applyDirectives(Directives.NONE);
 	}
 
@@ -199,6 +212,33 @@ class ConsumerProxyHandlerTests {
 
 		this.consumer.poll(Duration.ofNanos(10));
 		assertThat(this.kafka.timeout).as("the container's timeout").isEqualTo(Duration.ofNanos(10));
+	}
+
+	@Test
+	void idlePollOfAnOrderedQueueDoesNotDelayAMerge() {
+		restartWith(Map.of("ordering", "key"));
+		assign(P0);
+		poll();
+
+		this.consumer.poll(Duration.ofSeconds(5));
+
+		assertThat(this.kafka.timeout).isEqualTo(Duration.ofMillis(100));
+	}
+
+	@Test
+	void pollsAreShortUntilTheReadersOfANewSideTopicAreKnown() {
+		restartWith(Map.of());
+		assign(P0);
+		poll();
+		SideTopics side = this.queue.topics().sideTopics();
+
+		side.markWritten(side.nameFor("orders"));
+		this.consumer.poll(Duration.ofSeconds(5));
+		assertThat(this.kafka.timeout).isEqualTo(Duration.ofMillis(50));
+
+		side.assignToSourcePartitions((topic) -> 0, Set.of());
+		this.consumer.poll(Duration.ofSeconds(5));
+		assertThat(this.kafka.timeout).isEqualTo(Duration.ofSeconds(5));
 	}
 
 	@Test

@@ -109,7 +109,6 @@ final class CopyFeatures {
 								null, "benchmark", null))
 				.id();
 			FeatureRun.await(() -> jobs.find(id).orElseThrow().status().isEnded());
-			System.out.println("DBG first " + (run.firstCallNanos()-start)/1000000 + " last " + (run.endNanos()-start)/1000000 + " end " + (System.nanoTime()-start)/1000000);
 			return Math.max(System.nanoTime(), run.endNanos()) - start;
 		}
 	}

@@ -49,10 +49,14 @@ public final class Committer implements PollStep {
 	private static final Logger LOGGER = LoggerFactory.getLogger(Committer.class);
 
 	/**
-	 * Longest wait for topic ids. After that, the consumer polls on, and looks for the
+	 * The usual wait for topic ids. After that, the consumer polls on, and looks for the
 	 * answer at this interval.
 	 */
 	private static final Duration ID_WAIT = Duration.ofMillis(10);
+
+	private static final int ID_WAIT_MILLIS_PER_QUEUE = 2;
+
+	private static final long LONGEST_ID_WAIT_MILLIS = 500;
 
 	/** Without an answer in this time, the commit fails, and the next asks again. */
 	private static final long ID_TIMEOUT_NANOS = Duration.ofSeconds(5).toNanos();
@@ -170,7 +174,7 @@ public final class Committer implements PollStep {
 			Set<OwnedPartition> changed = changes().keySet();
 			check = new IdCheck(changed, this.recreatedTopics.requestIds(changed), now);
 		}
-		if (awaitIds(check.request(), isNew ? ID_WAIT : Duration.ZERO)
+		if (check.request().await(isNew ? firstIdWait() : Duration.ZERO)
 				|| now - check.askedNanos() >= ID_TIMEOUT_NANOS) {
 			this.idCheck = null;
 			commit(check, now);
@@ -224,11 +228,12 @@ public final class Committer implements PollStep {
 	}
 
 	/**
-	 * If polls are longer than usual, so is this wait, because only it ends with the
-	 * answer.
+	 * Only this wait ends with the answer. Hundreds of consumers that poll for theirs
+	 * would leave the admin client no processor, so it grows with the number of queues.
 	 */
-	private boolean awaitIds(IdRequest request, Duration wait) {
-		return this.queue.shared().pollBudget().poll(wait.toNanos(), (nanos) -> request.await(Duration.ofNanos(nanos)));
+	private Duration firstIdWait() {
+		return Duration.ofMillis(Math.clamp((long) ID_WAIT_MILLIS_PER_QUEUE * this.queue.queueCount(),
+				ID_WAIT.toMillis(), LONGEST_ID_WAIT_MILLIS));
 	}
 
 	private Map<OwnedPartition, OffsetAndMetadata> changes() {

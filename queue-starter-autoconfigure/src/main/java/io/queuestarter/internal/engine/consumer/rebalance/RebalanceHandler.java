@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.function.ToLongFunction;
 
 import org.apache.kafka.clients.consumer.Consumer;
@@ -31,6 +32,9 @@ public record RebalanceHandler(ConsumerHost queue, Consumer<?, ?> consumer, Inta
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(RebalanceHandler.class);
 
+	/** A new placement does not end a poll, which could last for seconds. */
+	private static final long PLACEMENT_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
 	/**
 	 * Starts and ends side and schedule partitions, if those that this consumer should
 	 * read have changed.
@@ -38,6 +42,11 @@ public record RebalanceHandler(ConsumerHost queue, Consumer<?, ?> consumer, Inta
 	@Override
 	public void run(long nowNanos) {
 		this.sidePartitions.applyPlacement(this::revoked, this::begin, nowNanos);
+	}
+
+	@Override
+	public long nanosUntilDue(long nowNanos) {
+		return this.sidePartitions.awaitsPlacement() ? PLACEMENT_CHECK_NANOS : NO_DEADLINE;
 	}
 
 	@Override

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.consumer.client.CombinedConsumer;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
+import io.queuestarter.internal.engine.waiting.SideTopics;
 
 /**
  * Tracks the side and schedule partitions that one consumer reads, and assigns them to a
@@ -103,6 +104,13 @@ public final class SidePartitions {
 	public void endAll() {
 		this.sources.clear();
 		ended(List.copyOf(this.sourceByPartition.keySet()));
+	}
+
+	/** Whether the placement has changed since it was applied, or is about to. */
+	boolean awaitsPlacement() {
+		SideTopics topics = this.queue.sideTopics();
+		return !this.hasFailed && !this.sources.isEmpty()
+				&& (topics.awaitsReaders() || !topics.sourcePartitions().equals(this.appliedPlacement));
 	}
 
 	/**
