@@ -110,6 +110,17 @@ final class FeatureRun {
 		return consumer;
 	}
 
+	/** A consumer in a group, which commits as often as a queue. */
+	KafkaConsumer<byte[], byte[]> bareMember(String group) {
+		KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(
+				Map.of(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, this.cluster.address(),
+						ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest", ConsumerConfig.GROUP_ID_CONFIG, group,
+						ConsumerConfig.AUTO_COMMIT_INTERVAL_MS_CONFIG, 500),
+				new ByteArrayDeserializer(), new ByteArrayDeserializer());
+		consumer.subscribe(List.of(this.topic));
+		return consumer;
+	}
+
 	ConfigurableApplicationContext start(Class<?> listener, Map<String, Object> settings) {
 		Map<String, Object> properties = new HashMap<>(
 				Map.of("spring.main.banner-mode", "off", "compared.topic", this.topic, "spring.kafka.bootstrap-servers",

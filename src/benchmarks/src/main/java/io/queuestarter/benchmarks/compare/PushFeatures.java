@@ -5,7 +5,12 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
 
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -25,11 +30,13 @@ final class PushFeatures {
 	/** The default of {@code dispatch.max-in-flight}. */
 	private static final int IN_FLIGHT = 250;
 
+	private static final Duration POLL = Duration.ofMillis(500);
+
 	private PushFeatures() {
 	}
 
 	private static Feature feature(String name, int records, Protocol protocol, int queues) {
-		return new Feature(name, records, (run) -> push(run, protocol, queues), (run) -> bare(run, protocol));
+		return new Feature(name, records, (run) -> push(run, protocol, queues), (run) -> bare(run, protocol, queues));
 	}
 
 	/** All queues read one topic. Its records are sent once they have started. */
@@ -46,25 +53,47 @@ final class PushFeatures {
 					.all()
 					.stream()
 					.allMatch((queue) -> queue.partitions().size() == FeatureRun.PARTITIONS));
-				run.send(run.records / queues, (number) -> number, UnaryOperator.identity());
-				return run.endNanos() - run.firstCallNanos();
+				return deliver(run, queues);
 			}
 		}
 	}
 
-	private static long bare(FeatureRun run, Protocol protocol) throws IOException {
-		run.send((number) -> number, UnaryOperator.identity());
+	/** Each queue is a consumer with its own group and thread. They share the slots. */
+	private static long bare(FeatureRun run, Protocol protocol, int queues) throws IOException {
 		Semaphore slots = new Semaphore(IN_FLIGHT);
+		Set<String> joined = ConcurrentHashMap.newKeySet();
+		AtomicBoolean isOver = new AtomicBoolean();
 		try (EmptyService receiver = protocol.start(() -> run.handle(1));
-				KafkaConsumer<byte[], byte[]> consumer = run.bareConsumer()) {
-			for (int sent = 0; sent < run.records;) {
-				for (int polled = consumer.poll(Duration.ofMillis(100)).count(); polled > 0; polled--, sent++) {
-					slots.acquireUninterruptibly();
-					receiver.client().accept(slots::release);
-				}
+				ExecutorService threads = Executors.newCachedThreadPool()) {
+			for (int number = 0; number < queues; number++) {
+				String group = run.topic + "-" + number;
+				threads.execute(() -> {
+					try (KafkaConsumer<byte[], byte[]> consumer = run.bareMember(group)) {
+						while (!isOver.get()) {
+							for (int polled = consumer.poll(POLL).count(); polled > 0; polled--) {
+								slots.acquireUninterruptibly();
+								receiver.client().accept(slots::release);
+							}
+							if (!consumer.assignment().isEmpty()) {
+								joined.add(group);
+							}
+						}
+					}
+				});
 			}
-			return run.endNanos() - run.firstCallNanos();
+			try {
+				FeatureRun.await(() -> joined.size() == queues);
+				return deliver(run, queues);
+			}
+			finally {
+				isOver.set(true);
+			}
 		}
+	}
+
+	private static long deliver(FeatureRun run, int queues) {
+		run.send(run.records / queues, (number) -> number, UnaryOperator.identity());
+		return run.endNanos() - run.firstCallNanos();
 	}
 
 	private interface Protocol {
