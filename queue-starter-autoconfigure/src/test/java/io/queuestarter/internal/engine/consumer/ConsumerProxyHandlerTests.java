@@ -70,7 +70,8 @@ class ConsumerProxyHandlerTests {
 	}
 
 	private void runWithoutControl(QueueSettings settings) {
-		this.queue = new Queue(settings, "group", List.of("orders"), new ConsumerOverrides(null, Map.of()), this.runtime);
+		this.queue = new Queue(settings, "group", List.of("orders"), new ConsumerOverrides(null, Map.of()),
+				this.runtime);
 		this.consumer = this.queue.createConsumer(() -> this.kafka, Readers.NONE, OffsetReset.BY_CLIENT);
 		this.queue.pausesAndLimits().applyDirectives(Directives.NONE);
 	}

@@ -50,7 +50,8 @@ class TopicBacklogTests {
 			Stream.generate(this.backlog::next).takeWhile(Objects::nonNull).forEach(this::send);
 		}
 
-		assertThat(this.inFlight).as("half a second to a second of answers").hasSizeBetween(perSecond / 2, perSecond + 2);
+		assertThat(this.inFlight).as("half a second to a second of answers")
+			.hasSizeBetween(perSecond / 2, perSecond + 2);
 	}
 
 	@Test
