@@ -117,6 +117,18 @@ class DeadlyRecordTests {
 	}
 
 	@Test
+	void itIsFoundFarBehindASlowRecord() {
+		World world = killed(new Setup().with("dispatch.max-in-flight", 4), 1, 500,
+				(trip, number) -> trip.millis = (number == 0) ? 25_000 : 0);
+		world.step = 200;
+		world.send(6_000, (trip, number) -> trip.isDeadly = number == 5_000);
+
+		world.finish(30 * MINUTE);
+
+		requireFound(world, world.trips, WITH_WIDENING);
+	}
+
+	@Test
 	void itIsFoundBehindManyRecordsThatFail() {
 		World world = start(new Setup());
 		world.down.add("b");
@@ -294,6 +306,18 @@ class DeadlyRecordTests {
 
 		assertThat(world.instances.get(0).queue.figures().buffered()).isLessThanOrEqualTo(1_000);
 		assertThat(world.started.stream().skip(before).map((trip) -> trip.partition).distinct()).hasSize(2);
+	}
+
+	@Test
+	void slowRecordDoesNotKeepOthersWaitingForCommitsAfterACrash() {
+		World world = killed(new Setup().with("dispatch.max-in-flight", 4), 1, 500,
+				(trip, number) -> trip.millis = (number == 0) ? 25_000 : 0);
+		world.step = 200;
+		world.send(20_000, Shop.taking(0));
+
+		world.run(4_000);
+
+		assertThat(Shop.finished(world.trips)).isEqualTo(world.trips.size() - 1);
 	}
 
 	@Test

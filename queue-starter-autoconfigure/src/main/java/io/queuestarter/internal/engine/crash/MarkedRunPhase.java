@@ -85,7 +85,7 @@ final class MarkedRunPhase extends CrashSearchPhase {
 
 	private long admittedNanos;
 
-	/** Time in which slots waited for a commit. */
+	/** Time of the current state in which slots waited for a commit. */
 	private long waitedNanos;
 
 	/**
@@ -138,10 +138,10 @@ final class MarkedRunPhase extends CrashSearchPhase {
 						|| nowNanos - this.untilNanos >= MAX_SUSPECT_WAIT_NANOS)) {
 			this.suspects.suspect(null);
 
-			enter(State.MARKED, nowNanos + shortIntervalNanos() * START_COMMITS);
+			enter(State.MARKED, nowNanos, shortIntervalNanos() * START_COMMITS);
 		}
 		else if (this.state == State.MARKED && this.suspects.hasStarted()) {
-			enter(State.FIRST_RECORDS, nowNanos + shortIntervalNanos());
+			enter(State.FIRST_RECORDS, nowNanos, shortIntervalNanos());
 		}
 		else if (this.state.compareTo(State.MARKED) >= 0 && this.hasSeenRecords && isOver
 				&& isDue(nowNanos, shortIntervalNanos()) && !awaitsAnyRecord()) {
@@ -154,7 +154,7 @@ final class MarkedRunPhase extends CrashSearchPhase {
 	private void setMark(long nowNanos) {
 		if (this.state == State.IDLE) {
 			this.suspects.mark(this.mark);
-			enter(State.MARKING, nowNanos + MAX_MARK_WAIT_NANOS);
+			enter(State.MARKING, nowNanos, MAX_MARK_WAIT_NANOS);
 		}
 	}
 
@@ -185,7 +185,10 @@ final class MarkedRunPhase extends CrashSearchPhase {
 			this.partition.limitIntake(Long.MAX_VALUE);
 			return;
 		}
-		if (!isMarked || !isRepeat()) {
+		// After that much waiting, the partition is past the records that were near the
+		// crash. Only long calls still prolong the state, and must not slow the others.
+		boolean hasWaitedEnough = this.waitedNanos >= shortIntervalNanos() * START_COMMITS;
+		if (!isMarked || !isRepeat() || (hasWaitedEnough && nowNanos - this.untilNanos >= 0)) {
 			this.isHeld = !isMarked;
 			this.partition.limitIntake(isMarked ? Long.MAX_VALUE : 0);
 			return;
@@ -196,10 +199,9 @@ final class MarkedRunPhase extends CrashSearchPhase {
 		this.partition.limitIntake(this.isHeld ? 0 : this.host.portion() - waiting);
 		// Time spent waiting for commits prolongs the state, because the previous owner
 		// did not wait for its commits.
-		if (waiting == 0 && this.partition.hasArrivals() && this.state == State.LATER_RECORDS
-				&& this.waitedNanos < shortIntervalNanos() * START_COMMITS) {
+		if (waiting == 0 && this.partition.hasArrivals() && this.state != State.MARKED && !hasWaitedEnough) {
 			this.waitedNanos += nowNanos - this.admittedNanos;
-			this.untilNanos += nowNanos - this.admittedNanos;
+			this.untilNanos += (this.state == State.LATER_RECORDS) ? nowNanos - this.admittedNanos : 0;
 		}
 		this.admittedNanos = nowNanos;
 	}
@@ -212,7 +214,7 @@ final class MarkedRunPhase extends CrashSearchPhase {
 	private @Nullable CrashSearchPhase endState(long nowNanos) {
 
 		if (this.state == State.FIRST_RECORDS) {
-			enter(State.LATER_RECORDS, nowNanos + shortIntervalNanos() * (isRepeat() ? REPEAT_COMMITS : START_COMMITS));
+			enter(State.LATER_RECORDS, nowNanos, shortIntervalNanos() * (isRepeat() ? REPEAT_COMMITS : START_COMMITS));
 			return this;
 		}
 		return isRepeat() ? withCountReset(this.host, this.partition, nowNanos) : null;
@@ -233,9 +235,11 @@ final class MarkedRunPhase extends CrashSearchPhase {
 		return new MarkedRunPhase(host, partition, CrashMark.START.next(), nowNanos);
 	}
 
-	private void enter(State next, long until) {
+	private void enter(State next, long nowNanos, long nanos) {
 		this.state = next;
-		this.untilNanos = until;
+		this.untilNanos = nowNanos + nanos;
+		this.waitedNanos = 0;
+		this.admittedNanos = nowNanos;
 	}
 
 	private boolean hasRecords() {
