@@ -76,6 +76,7 @@ final class Charts {
 			.yAxisTitle("times, with 95 % confidence")
 			.build();
 		chart.getStyler().setXAxisLabelRotation(45).setYAxisDecimalPattern("0.0").setYAxisMin(0.0);
+		chart.getStyler().setXAxisTickMarkSpacingHint(1);
 		chart.getStyler().setOverlapped(true).setChartBackgroundColor(Color.WHITE).setLegendVisible(false);
 		List<String> names = pairs.stream()
 			.map((pair) -> pair.result().scenario().name() + ": " + pair.peer())
