@@ -49,7 +49,7 @@
 		<project.build.outputTimestamp>2026-12-01T00:00:00Z</project.build.outputTimestamp>
 		<root.directory>${maven.multiModuleProjectDirectory}</root.directory>
 		<!-- For the manifest, the log and the page; set it with each release -->
-		<release.name>8-dev</release.name>
+		<release.name>9-dev</release.name>
 
 		<!-- Platform; the profiles boot-4.x and the module queue-starter-boot3 replace these -->
 		<spring-boot.version>4.2.1</spring-boot.version>

@@ -343,13 +343,6 @@
 			</activation>
 			<dependencies>
 				<!-- Test -->
-				<!-- The latest release needs it, which the tests of upgrades compile -->
-				<dependency>
-					<groupId>com.netflix.concurrency-limits</groupId>
-					<artifactId>concurrency-limits-core</artifactId>
-					<version>${concurrency-limits.version}</version>
-					<scope>test</scope>
-				</dependency>
 				<dependency>
 					<groupId>com.google.protobuf</groupId>
 					<artifactId>protobuf-java</artifactId>

@@ -22,8 +22,6 @@ import io.queuestarter.setting.QueueProperties;
  *
  * @param enabled Whether QueueListener methods run. With 'false', startup fails while any
  * such method remains.
- * @param preset Has no effect. Only '2027b' is accepted, whose values are the built-in
- * ones.
  * @param adopt Ids of the KafkaListener methods that run as queues, or "*" for all that
  * can.
  * @param defaults Default settings of all queues. The annotation and
@@ -42,8 +40,7 @@ import io.queuestarter.setting.QueueProperties;
  * @param compatibility Behaviour of plain listeners that queues can give up.
  */
 @ConfigurationProperties(prefix = "kafka-queue", ignoreUnknownFields = false)
-public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @Nullable String preset,
-		@DefaultValue List<String> adopt, @NestedConfigurationProperty @Nullable QueueProperties defaults,
+public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, 		@DefaultValue List<String> adopt, @NestedConfigurationProperty @Nullable QueueProperties defaults,
 		@DefaultValue Map<String, QueueProperties> listeners, @DefaultValue Doctor doctor, @DefaultValue Dlq dlq,
 		@DefaultValue Inbox inbox, @DefaultValue Outbox outbox, @DefaultValue Send send, @DefaultValue Metrics metrics,
 		@DefaultValue Mdc mdc, @DefaultValue Propagation propagation, @DefaultValue Security security,

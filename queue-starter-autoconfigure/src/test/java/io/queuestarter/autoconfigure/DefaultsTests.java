@@ -161,8 +161,7 @@ class DefaultsTests {
 	@Test
 	void reloadedPushQueueGetsTheSafeValues() {
 		ConfigurationReload reload = new ConfigurationReload(
-				new MockEnvironment().withProperty("kafka-queue.preset", "2027b")
-					.withProperty("kafka-queue.listeners.pushed.push.topics", "trips")
+				new MockEnvironment()					.withProperty("kafka-queue.listeners.pushed.push.topics", "trips")
 					.withProperty("kafka-queue.listeners.pushed.push.url", "http://localhost/trips"));
 
 		assertHasTheSafeValues(reload.settings(List.of("pushed"), null)
@@ -170,20 +169,9 @@ class DefaultsTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "kafka-queue.preset,2027b", "kafka-queue.preset,'\"2027B\" '", "kafka-queue.preset,''",
-			"kafkaQueue.preset,${none:2027b}", "KAFKA_QUEUE_PRESET,2027b", "KAFKAQUEUE_PRESET,2027b" })
-	void presetWithTheBuiltInValuesStartsFromAnySource(String key, String value) {
-		with(this.billing, key, value).run((context) -> assertHasTheSafeValues(settings(context, "billing")));
-	}
-
-	@ParameterizedTest
-	@CsvSource({ "kafka-queue.preset,2027", "kafka-queue.preset,none", "kafka-queue.preset,false",
-			"KAFKA_QUEUE_PRESET,2027", "KAFKAQUEUE_PRESET,none" })
-	void anyOtherPresetFailsStartupEvenWithoutQueues(String key, String value) {
-		with(this.empty, key, value)
-			.run((context) -> assertThat(NestedExceptionUtils.getMostSpecificCause(context.getStartupFailure()))
-				.isInstanceOf(QueueConfigurationException.class)
-				.hasMessageContainingAll("kafka-queue.preset (", key, "is '" + value + "'", "remove the key"));
+	@ValueSource(strings = { "kafka-queue.preset", "kafkaQueue.preset" })
+	void presetIsNoSetting(String key) {
+		with(this.empty, key, "2027b").run((context) -> assertThat(context).getFailure().hasStackTraceContaining("preset"));
 	}
 
 	/** A key in upper case is an environment variable. */

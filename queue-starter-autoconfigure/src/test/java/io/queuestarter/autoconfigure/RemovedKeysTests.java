@@ -31,18 +31,11 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
  */
 class RemovedKeysTests {
 
-	private static final List<String> OF_QUEUE = List.of("timeout.initial", "timeout.grace", "timeout.multiplier",
-			"timeout.max", "timeout.max-count", "retry.local.max-attempts", "retry.local.initial-interval",
-			"retry.local.multiplier", "retry.local.max-interval", "retry.topics[0].delay", "retry.topics[0].topic",
-			"retry.retry-for", "retry.retry-for[0]", "dlq.budget.window", "dlq.budget.free", "dlq.budget.patience",
-			"circuit-breaker.enabled", "circuit-breaker.instance", "blocking.enabled", "blocking.action",
-			"blocking.park-topic", "blocking.load-threshold", "blocking.acked-threshold", "blocking.max-holders",
-			"blocking.max-head-age", "blocking.max-victims", "follow-type-header", "batch.keep-order",
-			"ledger.defer-keys", "retry.pause-for-failing-keys");
+	/** Below a value, in a list, in an unknown group, in a known group, and alone. */
+	private static final List<String> OF_QUEUE = List.of("timeout.initial", "retry.topics[0].delay", "blocking.enabled",
+			"retry.local.max-attempts", "ledger.defer-keys", "follow-type-header");
 
-	private static final List<String> OF_APPLICATION = List.of("metrics.legacy-names", "require-units",
-			"send.type-mapping", "endpoints.standard-json", "compatibility.interceptors-see-bytes",
-			"compatibility.spaces-in-group");
+	private static final List<String> OF_APPLICATION = List.of("metrics.legacy-names", "send.type-mapping");
 
 	static Stream<String> ofQueue() {
 		return OF_QUEUE.stream();

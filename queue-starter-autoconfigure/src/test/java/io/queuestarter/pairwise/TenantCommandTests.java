@@ -86,17 +86,6 @@ class TenantCommandTests {
 		assertThat(stored()).doesNotContain("acme");
 	}
 
-	@Test
-	void expiredPauseLeavesTheStoreSoThatItStopsNoEarlierRelease() {
-		start(withTenants());
-		this.requests.act("pause", "acme", "20s");
-		assertThat(stored()).contains("PAUSE_TENANT acme");
-
-		this.world.run(30_000);
-
-		assertThat(stored()).doesNotContain("PAUSE_TENANT");
-	}
-
 	@ParameterizedTest
 	@CsvSource({ "4096, 50, 50 pauses and rates", "1024, 8, Too many commands" })
 	void statedNumberFitsIntoOnePartitionAndMoreAreRefused(int metadataLimit, int stated, String refusal) {

@@ -1,7 +1,6 @@
 package io.queuestarter.pairwise;
 
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -15,7 +14,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.actuate.answer.CommandResult;
 import io.queuestarter.internal.actuate.answer.KeyList;
-import io.queuestarter.internal.actuate.answer.KeyList.KeyAction;
 import io.queuestarter.internal.actuate.answer.KeyList.KeyDetail;
 import io.queuestarter.internal.actuate.answer.KeyPlan;
 import io.queuestarter.internal.actuate.command.GroupCommands;
@@ -28,10 +26,6 @@ import io.queuestarter.internal.engine.consumer.snapshot.KeyPlace;
 import io.queuestarter.internal.engine.consumer.snapshot.KeyQuestion;
 import io.queuestarter.internal.view.report.status.Keys;
 import io.queuestarter.internal.view.report.status.MessagePolicy;
-import io.queuestarter.internal.view.report.status.Report;
-import io.queuestarter.internal.view.report.status.Status;
-import io.queuestarter.internal.view.report.transport.ReportText;
-import io.queuestarter.internal.view.report.verdict.Group;
 import io.queuestarter.testkit.Fuzz;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -145,32 +139,6 @@ class UnlistedKeysTests {
 		assertThat(first.letter != null).isEqualTo(action.equals("dead-letter"));
 		assertThat(named(other, first.key).keys()).extracting(KeyDetail::target)
 			.containsExactly(action.equals("retry") ? "trips-0@44" : "trips-0@89");
-	}
-
-	@Test
-	void ownerOfTheLatestReleaseLeavesAnswersIncompleteAndCountsUnknown() {
-		start(false);
-		Instance asked = this.world.instances.getFirst();
-		Instance owner = this.world.instances.getLast();
-		String target = this.requests.list(asked)
-			.keys()
-			.stream()
-			.filter((key) -> owner.queue.recordsOf(Command.partitionOf(key.partition())) != null)
-			.findAny()
-			.orElseThrow()
-			.target();
-		this.requests.execute(asked, "skip-key", this.requests.plan(asked, "skip-key", target).plan());
-		List<Report> reports = asked.reports.of(asked.queue).reports();
-		String released = new String(ReportText.write(reports.getLast().status()), StandardCharsets.UTF_8)
-			.replaceAll("(?m)^(commands\\.actions|keys\\.(known|wanted|answers)).*", "");
-		Group group = new Group(List.of(reports.getFirst(), new Report("released", Duration.ZERO,
-				ReportText.read(released.getBytes(StandardCharsets.UTF_8), Status.class))), null);
-
-		KeyList page = KeyList.answering(new KeyQuestion.FailingAfter(KeyPlace.START),
-				KeyRequests.contents(asked, group, true));
-
-		assertThat(page.complete()).isFalse();
-		assertThat(page.actions()).extracting(KeyAction::done, KeyAction::ended).containsExactly(tuple(true, null));
 	}
 
 	@Test

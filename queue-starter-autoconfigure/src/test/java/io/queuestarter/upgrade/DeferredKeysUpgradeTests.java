@@ -1,8 +1,6 @@
 package io.queuestarter.upgrade;
 
 import java.io.IOException;
-import java.lang.reflect.Method;
-import java.net.URLClassLoader;
 import java.nio.LongBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,7 +8,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
@@ -24,14 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-import io.queuestarter.internal.engine.delivery.Digests;
-import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
-import io.queuestarter.internal.engine.ledger.CopyMark;
-import io.queuestarter.internal.engine.ledger.CrashMark;
-import io.queuestarter.internal.engine.ledger.DeferredKey;
-import io.queuestarter.internal.engine.ledger.OffsetRanges;
-import io.queuestarter.internal.engine.ledger.PartitionStamp;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.ChildJvm;
 import io.queuestarter.testkit.Effort;
@@ -50,10 +40,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 class DeferredKeysUpgradeTests {
 
 	private static final String CURRENT = System.getProperty("java.class.path");
-
-	private static final String PRESET = "kafka-queue.preset=2027b";
-
-	private static final String RELEASED_CODEC = "io.queuestarter.internal.engine.ledger.AckedSetCodec";
 
 	private final String topic = Broker.newTopic("deferred", 1);
 
@@ -105,32 +91,14 @@ class DeferredKeysUpgradeTests {
 	}
 
 	/**
-	 * The service has the preset that the latest release recommends. Each version
-	 * continues the deferred keys of the other, and lists them for the other's operators.
+	 * Each version continues the deferred keys of the other, and lists them for the
+	 * other's operators.
 	 */
 	@Test
 	void backlogsSurviveAnUpgradeAndItsRollback() throws Exception {
 		send(300);
-		ChildJvm old = start(Release.latestClassPath(), PRESET);
-		awaitDeferred();
-
-		ChildJvm upgraded = start(CURRENT, PRESET);
-		replace(old, upgraded);
-		replace(upgraded, start(Release.latestClassPath(), PRESET));
-
-		repairAndRequireEachEntryOnce();
-	}
-
-	/**
-	 * Without the preset, the failing accounts stop the partition until the upgrade.
-	 * After a rollback, the release still finishes the keys that are deferred.
-	 */
-	@Test
-	@Variant(of = "backlogsSurviveAnUpgradeAndItsRollback")
-	void upgradeWithoutThePresetFreesTheHealthyAccounts() throws Exception {
-		send(300);
 		ChildJvm old = start(Release.latestClassPath());
-		RigService.patiently().until(() -> this.booked.get(LedgerWorker.FAILING) > 0);
+		awaitDeferred();
 
 		ChildJvm upgraded = start(CURRENT);
 		replace(old, upgraded);
@@ -139,19 +107,8 @@ class DeferredKeysUpgradeTests {
 		repairAndRequireEachEntryOnce();
 	}
 
-	/** The release would take the deferred records without a key for finished. */
 	@Test
-	void latestReleaseReadsATableUnlessItHasTheNullKey() throws Exception {
-		try (URLClassLoader release = Release.latestClassLoader()) {
-			Method decode = release.loadClass(RELEASED_CODEC).getMethod("decode", long.class, String.class);
-
-			assertThat((Optional<?>) decode.invoke(null, 10, commitWith(new byte[0]))).isPresent();
-			assertThat((Optional<?>) decode.invoke(null, 10, commitWith(null))).isEmpty();
-		}
-	}
-
-	@Test
-	@Variant(of = "latestReleaseReadsATableUnlessItHasTheNullKey")
+	@Variant(of = "backlogsSurviveAnUpgradeAndItsRollback")
 	void rollbackLosesNoDeferredRecordWithoutAKey() throws Exception {
 		Files.createFile(this.folder.resolve("repaired"));
 		Path locked = Files.createFile(this.folder.resolve("locked"));
@@ -160,28 +117,18 @@ class DeferredKeysUpgradeTests {
 			IntStream.range(0, LedgerWorker.WITHOUT_KEY - 1).forEach((number) -> sendWithoutKey(producer));
 		}
 		send(10);
-		ChildJvm upgraded = start(CURRENT, PRESET);
+		ChildJvm upgraded = start(CURRENT);
 		awaitBooked(0);
 		upgraded.terminate();
 		upgraded.awaitEnd();
 		assertThat(Broker.committed(this.topic, this.topic, 0).metadata()).startsWith("qs6");
 		Files.delete(locked);
 
-		start(Release.latestClassPath(), PRESET);
+		start(Release.latestClassPath());
 
 		requireEachEntryWithoutKeyOnce();
-		RigService.patiently().until(() -> calls() == 2L * LedgerWorker.ACCOUNTS * this.entries);
+		RigService.patiently().until(() -> calls() == (long) LedgerWorker.ACCOUNTS * this.entries);
 		assertThat(this.workers).noneMatch((worker) -> worker.output().contains("WRONG "));
-	}
-
-	private static String commitWith(byte[] key) {
-		OffsetRanges.Builder settled = new OffsetRanges.Builder();
-		settled.add(10, 99);
-		return new AckedSetCodec()
-			.encode(10,
-					new AckedSet(settled.build(), 11, List.of(), List.of(new DeferredKey(Digests.ofKey(key), 10, 5))),
-					PartitionStamp.NONE, CrashMark.NONE, CopyMark.NONE)
-			.text();
 	}
 
 	private void replace(ChildJvm leaving, ChildJvm staying) {
@@ -263,14 +210,13 @@ class DeferredKeysUpgradeTests {
 	}
 
 	/** The short session and retry delays only shorten the test. */
-	private ChildJvm start(String classPath, String... settings) {
+	private ChildJvm start(String classPath) {
 		List<String> properties = new ArrayList<>(List.of("topic=" + this.topic, "folder=" + this.folder,
 				"spring.kafka.bootstrap-servers=" + Broker.bootstrap(),
 				"spring.kafka.consumer.isolation-level=read_committed", "kafka-queue.defaults.takeover-time=3s",
 				"kafka-queue.defaults.retry.max-interval=2s",
 				"management.endpoints.web.exposure.include=queues,queuesearch", "kafka-queue.dlq.show-payloads=always",
 				"management.endpoints.access.default=unrestricted"));
-		properties.addAll(List.of(settings));
 		ChildJvm worker = ChildJvm.start(classPath, LedgerWorker.class,
 				this.folder.resolve(this.workers.size() + ".log"), properties);
 		this.workers.add(worker);

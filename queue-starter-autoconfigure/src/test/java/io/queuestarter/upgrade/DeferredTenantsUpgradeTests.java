@@ -1,7 +1,5 @@
 package io.queuestarter.upgrade;
 
-import java.lang.reflect.Method;
-import java.net.URLClassLoader;
 import java.nio.LongBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -9,7 +7,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
@@ -22,13 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
-import io.queuestarter.internal.engine.ledger.CopyMark;
-import io.queuestarter.internal.engine.ledger.CrashMark;
-import io.queuestarter.internal.engine.ledger.DeferredKey;
-import io.queuestarter.internal.engine.ledger.OffsetRanges;
-import io.queuestarter.internal.engine.ledger.PartitionStamp;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.ChildJvm;
 import io.queuestarter.testkit.Http;
@@ -37,7 +28,7 @@ import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-/** The latest release knows no deferred tenants, and must lose none of their records. */
+/** The latest release continues the deferred tenants of this version. */
 @Tag("slow")
 class DeferredTenantsUpgradeTests {
 
@@ -56,27 +47,13 @@ class DeferredTenantsUpgradeTests {
 		this.workers.forEach((worker) -> System.out.println(worker.output()));
 	}
 
-	/** The release would take the deferred records for finished. */
-	@Test
-	void latestReleaseIgnoresACommitThatDefersATenant() throws Exception {
-		String ofTenant = commitWith(new DeferredKey.Party(List.of("tenant"), OffsetRanges.EMPTY, Long.MAX_VALUE));
-		assertThat(ofTenant).startsWith("qs7");
-		try (URLClassLoader release = Release.latestClassLoader()) {
-			Method decode = release.loadClass(AckedSetCodec.class.getName())
-				.getMethod("decode", long.class, String.class);
-
-			assertThat((Optional<?>) decode.invoke(null, 10, commitWith(null))).isPresent();
-			assertThat((Optional<?>) decode.invoke(null, 10, ofTenant)).isEmpty();
-		}
-	}
-
 	/** The release also meets a tenant's command, and reports with a tenant's delay. */
 	@Test
-	@Variant(of = "latestReleaseIgnoresACommitThatDefersATenant")
+	@Variant(of = "ReleasedTextsTests#latestReleaseReadsWhatThisVersionWrites")
 	void rollbackLosesNoRecordOfADeferredTenant() throws Exception {
 		String topic = Broker.newTopic("tenants", 1);
 		LongBuffer successes = LedgerWorker.map(this.folder);
-		ChildJvm upgraded = start(System.getProperty("java.class.path"), topic, "kafka-queue.security.write-roles=*");
+		ChildJvm upgraded = start(System.getProperty("java.class.path"), topic);
 		Map<String, String> limit = Map.of("value", "1/h", "tenant", "limited", "reason", "INC-7");
 		RigService.patiently().until(() -> http(upgraded).post("queues/events/rate", limit).status() == 200);
 		send(topic);
@@ -87,18 +64,11 @@ class DeferredTenantsUpgradeTests {
 		upgraded.terminate();
 		upgraded.awaitEnd();
 		Files.createFile(this.folder.resolve("repaired"));
+		Map<String, String> raised = Map.of("value", "100000", "tenant", "limited", "reason", "INC-7");
+		assertThat(http(old).post("queues/events/rate", raised).status()).isEqualTo(200);
 
 		RigService.patiently().until(() -> IntStream.range(0, RECORDS).allMatch((number) -> successes.get(number) > 0));
-		assertThat(old.output()).as("the release has met the marker").contains("Commit metadata of");
-	}
-
-	private static String commitWith(DeferredKey.Party party) {
-		OffsetRanges.Builder settled = new OffsetRanges.Builder();
-		settled.add(10, 99);
-		return new AckedSetCodec()
-			.encode(10, new AckedSet(settled.build(), 11, List.of(), List.of(new DeferredKey(7, 10, 5, party))),
-					PartitionStamp.NONE, CrashMark.NONE, CopyMark.NONE)
-			.text();
+		assertThat(old.output()).doesNotContain("Commit metadata of", "STATE_UNREADABLE");
 	}
 
 	/** Most records of the held tenants are unfinished, although listed as settled. */
@@ -123,13 +93,12 @@ class DeferredTenantsUpgradeTests {
 	}
 
 	/** The short session and the small window only shorten the test. */
-	private ChildJvm start(String classPath, String topic, String... settings) {
+	private ChildJvm start(String classPath, String topic) {
 		List<String> properties = new ArrayList<>(List.of("topic=" + topic, "folder=" + this.folder,
 				"spring.kafka.bootstrap-servers=" + Broker.bootstrap(),
 				"kafka-queue.defaults.dispatch.tenant-header=tenant", "kafka-queue.defaults.takeover-time=3s",
 				"kafka-queue.defaults.ledger.capacity=2000", "management.endpoints.web.exposure.include=queues",
-				"management.endpoints.access.default=unrestricted"));
-		properties.addAll(List.of(settings));
+				"management.endpoints.access.default=unrestricted", "kafka-queue.security.write-roles=*"));
 		ChildJvm worker = ChildJvm.start(classPath, TenantWorker.class,
 				this.folder.resolve(this.workers.size() + ".log"), properties);
 		this.workers.add(worker);

@@ -44,8 +44,10 @@ public record Release(String name) {
 
 	static final Release SEVENTH = new Release("ddd62e43");
 
+	static final Release EIGHTH = new Release("f9571150");
+
 	/** Its instances may share a group with this version, and its API is checked. */
-	public static final Release LATEST = SEVENTH;
+	public static final Release LATEST = EIGHTH;
 
 	/** Also valid from the module for Spring Boot 3. */
 	static final Path FOLDER = Path.of("../queue-starter-autoconfigure/src/test/releases");
@@ -58,7 +60,7 @@ public record Release(String name) {
 			.sorted()
 			.map(Release::new)
 			.toList();
-		assertThat(all).contains(FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH);
+		assertThat(all).contains(FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH);
 		return all;
 	}
 
@@ -80,6 +82,11 @@ public record Release(String name) {
 	/** Those with marks of an orderly end, deferred keys and commands on keys. */
 	static List<Release> fromSeventh() {
 		return fromFifth().stream().filter((release) -> !List.of(FIFTH, SIXTH).contains(release)).toList();
+	}
+
+	/** Those with deferred tenants, commands for tenants, and {@link StoredTexts}. */
+	static List<Release> fromEighth() {
+		return fromSeventh().stream().filter((release) -> !release.equals(SEVENTH)).toList();
 	}
 
 	static Stream<List<String>> reportConstants() {

@@ -69,6 +69,8 @@ class ReleaseRecorder {
 		new StoredLetters(this.release).record();
 		new StoredKeys(this.release).record();
 		new StoredAges(this.release).record();
+		new StoredTenants(this.release).record();
+		new StoredTexts(this.release).record();
 	}
 
 	private void resolveSomeDeadLetters() {

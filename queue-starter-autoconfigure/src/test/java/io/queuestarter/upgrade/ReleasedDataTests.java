@@ -2,6 +2,7 @@ package io.queuestarter.upgrade;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabase;
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseBuilder;
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseType;
@@ -102,6 +104,30 @@ class ReleasedDataTests {
 			assertThat(booked.get("merged")).containsExactly(1, 2);
 			assertThat(booked.get("deferred"))
 				.isEqualTo(IntStream.rangeClosed(1, StoredKeys.DEFERRED).boxed().toList());
+		}
+	}
+
+	@Tag("broker")
+	@ParameterizedTest
+	@MethodSource("io.queuestarter.upgrade.Release#fromEighth")
+	void eachTenantContinuesWhereItWas(Release release) {
+		StoredTenants tenants = new StoredTenants(release);
+		tenants.restore();
+
+		try (QueueApp app = tenants.app().with("repaired", true).start()) {
+			Http http = Http.actuator(app);
+			Collection<String> delivered = app.bean(StoredTenants.Events.class).delivered;
+			RigService.patiently().until(() -> !delivered.isEmpty());
+			assertThat(http.get("queues/" + StoredTenants.ID).json().get("limits").valueStream())
+				.map((limit) -> limit.get("value").asString())
+				.contains(StoredTenants.RATE);
+			assertThat(delivered).containsExactly("busy-0");
+			http.post("queues/" + StoredTenants.ID, Map.of("action", "resume", "tenant", "paused"));
+
+			RigService.patiently()
+				.until(() -> Broker.lag(Broker.admin(), tenants.topic()).values().stream().allMatch((lag) -> lag == 0));
+			assertThat(delivered.stream().skip(1))
+				.containsExactlyInAnyOrderElementsOf(StoredTenants.values("paused", StoredTenants.PAUSED));
 		}
 	}
 

@@ -26,6 +26,8 @@ import io.queuestarter.internal.engine.ledger.PartitionStamp;
 import io.queuestarter.internal.view.report.status.KeyStatus;
 import io.queuestarter.internal.view.report.status.Sample;
 import io.queuestarter.internal.view.report.status.Status;
+import io.queuestarter.internal.view.report.status.TenantState;
+import io.queuestarter.internal.view.report.status.TenantStatus;
 import io.queuestarter.internal.view.report.transport.ReportSamples;
 import io.queuestarter.internal.view.report.transport.ReportText;
 import io.queuestarter.testkit.Broker;
@@ -90,7 +92,7 @@ class ReleasedFormatsTests {
 	void reportsHaveWaitingKeysMessagesAndStarts(Release release) {
 		String partition = new StoredKeys(release).topic() + "-0";
 
-		Status status = reportsOnKeys(release, "STATUS", Status.class).findAny().orElseThrow();
+		Status status = reports(release, StoredKeys.FILES, "STATUS", Status.class).findAny().orElseThrow();
 
 		assertThat(status.keys().failing()).isEqualTo(2);
 		assertThat(status.keys().listed())
@@ -99,15 +101,24 @@ class ReleasedFormatsTests {
 					tuple(partition + "@30004", 2L, 1, false));
 		assertThat(status.messages().get(partition + "@1").text()).isEqualTo("Account doomed is locked");
 		assertThat(status.messages().get(partition + "@4").text()).isEqualTo("Account deferred is locked");
-		assertThat(reportsOnKeys(release, "SAMPLE", Sample.class)).flatMap(Sample::starts)
+		assertThat(reports(release, StoredKeys.FILES, "SAMPLE", Sample.class)).flatMap(Sample::starts)
 			.containsOnly(new Sample.Start(status.application().started(), status.application().version()));
 	}
 
-	private static <T extends Record> Stream<T> reportsOnKeys(Release release, String kind, Class<T> type) {
-		return StoredData.reports(release, StoredKeys.FILES)
+	private static <T extends Record> Stream<T> reports(Release release, String files, String kind, Class<T> type) {
+		return StoredData.reports(release, files)
 			.stream()
 			.filter((report) -> report.key().split(" ")[1].equals(kind))
 			.map((report) -> ReportText.read(report.toSend().value(), type));
+	}
+
+	@ParameterizedTest
+	@MethodSource("io.queuestarter.upgrade.Release#fromEighth")
+	void reportsHaveTenantsAndTheirDelays(Release release) {
+		Status status = reports(release, StoredTenants.FILES, "STATUS", Status.class).findAny().orElseThrow();
+
+		assertThat(status.tenants().listed()).extracting(TenantStatus::state).contains(TenantState.PAUSED);
+		assertThat(status.tenantDelays()).hasSize(1);
 	}
 
 	@Test
@@ -147,6 +158,8 @@ class ReleasedFormatsTests {
 	private static Properties properties(byte[] report) throws IOException {
 		Properties properties = new Properties();
 		properties.load(new ByteArrayInputStream(report));
+		// No longer written, because only release 7 has read it.
+		properties.remove("awaitsCalls");
 		properties.stringPropertyNames()
 			.stream()
 			.filter((name) -> name.endsWith(".exact"))

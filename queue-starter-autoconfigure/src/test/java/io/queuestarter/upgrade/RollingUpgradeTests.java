@@ -24,7 +24,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 import io.queuestarter.QueueSchedule;
@@ -40,12 +39,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * An instance of the latest release and one of this version share a group under traffic.
- * Both have the same settings: with the preset that the release recommends, or without.
  * <p>
  * One record of each partition fails until the end, so every handover depends on the
  * commit metadata. Each version ends a pause and continues a job of the other. The
- * upgrade is then rolled back. A push queue has an open gap meanwhile. The preset and a
- * second upgrade with a kill are variants, and the long run adds the consumer protocol.
+ * upgrade is then rolled back. A push queue has an open gap meanwhile. A second upgrade
+ * with a kill is a variant, and the long run adds the consumer protocol.
  * {@link DeferredKeysUpgradeTests} has the upgrade with key order.
  */
 @Tag("slow")
@@ -86,13 +84,10 @@ class RollingUpgradeTests {
 
 	@ParameterizedTest
 	@MethodSource("cases")
-	void nothingIsLostOrEarly(boolean hasPreset, String protocol) throws Exception {
+	void nothingIsLostOrEarly(String protocol) throws Exception {
 		String released = Release.latestClassPath();
 		String current = System.getProperty("java.class.path");
 		this.settings.addAll(this.backlog.create());
-		if (hasPreset) {
-			this.settings.add("kafka-queue.preset=2027b");
-		}
 		send("down", PARTITIONS);
 		ChildJvm old = start(released, protocol);
 		Future<?> sending = this.traffic.scheduleWithFixedDelay(this::sendSome, 0, Effort.of(500, 50),
@@ -110,6 +105,11 @@ class RollingUpgradeTests {
 		assertThat(
 				http(upgraded).post("queues/billing", Map.of("action", "end-search", "reason", "GC pauses")).status())
 			.isEqualTo(200);
+		assertThat(http(upgraded).post("queues/billing/rate", Map.of("value", "90000/m", "reason", "INC-7")).status())
+			.isEqualTo(200);
+		RigService.patiently()
+			.untilAsserted(() -> assertThat(http(old).get("queues/billing").json().get("limits").valueStream())
+				.anyMatch((limit) -> limit.get("value").asString("").equals("90000/m")));
 		pause(old, upgraded);
 		pause(upgraded, old);
 		assertThat(http(upgraded).get("queues/billing").at("/limits/0/value")).as("after commands of the old instance")
@@ -151,11 +151,8 @@ class RollingUpgradeTests {
 		System.out.println(this.sent.size() + " records, " + runs().count() + " runs");
 	}
 
-	static Stream<Arguments> cases() {
-		return Stream.of("classic", "consumer")
-			.limit(Effort.of(1, 2))
-			.flatMap((protocol) -> Stream.of(Arguments.of(false, protocol), Arguments.of(true, protocol)))
-			.limit(Effort.HAS_VARIANTS ? Long.MAX_VALUE : 1);
+	static Stream<String> cases() {
+		return Stream.of("classic", "consumer").limit(Effort.of(1, 2));
 	}
 
 	/** Each version must find in the other's journal what became of a record. */
@@ -185,10 +182,7 @@ class RollingUpgradeTests {
 				"management.endpoints.web.exposure.include=queues,queuedlq,queuejobs,queuesearch",
 				"kafka-queue.dlq.show-payloads=always", "management.endpoints.access.default=unrestricted"));
 		properties.addAll(this.settings);
-		// The release would take "*" for a role, and needs none.
-		if (classPath.equals(System.getProperty("java.class.path"))) {
-			properties.add("kafka-queue.security.write-roles=*");
-		}
+		properties.add("kafka-queue.security.write-roles=*");
 		if (protocol.equals("classic")) {
 			properties.add("spring.kafka.consumer.properties.session.timeout.ms=20000");
 		}

@@ -64,6 +64,15 @@ record StoredData(List<StoredRecord> records, List<StoredCommit> commits) {
 		write(release.file(prefix + JOURNAL), reports.get(true).stream());
 	}
 
+	/** Whether a report of a group has a line. */
+	static boolean isReported(String group, String kind, String line) {
+		return Broker.records("queue-reports-" + group)
+			.stream()
+			.filter((report) -> report.value() != null)
+			.map(StoredRecord::of)
+			.anyMatch((report) -> report.key().contains(kind) && report.value().lines().anyMatch(line::equals));
+	}
+
 	/** Writes the topics and groups that begin with a name, into files with a prefix. */
 	static void save(Release release, String prefix, String name) throws IOException {
 		write(release.file(prefix + RECORDS),
@@ -180,7 +189,7 @@ record StoredData(List<StoredRecord> records, List<StoredCommit> commits) {
 		}
 
 		ProducerRecord<byte[], byte[]> toSend() {
-			ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(this.topic, this.partition, this.timestamp,
+			ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(this.topic, this.partition, (this.timestamp >= 0) ? this.timestamp : null,
 					bytes(this.key), bytes(this.value));
 			this.headers.forEach((header) -> record.headers().add(header.get(0), bytes(header.get(1))));
 			return record;

@@ -71,7 +71,7 @@ record StoredKeys(Release release) {
 			RigService.patiently()
 				.until(() -> app.bean(Accounts.class).booked.get("healthy").size() == DEFERRED * HEALTHY_PER_DEFERRED);
 			RigService.patiently()
-				.until(() -> isReported("STATUS", "keys.failing=2") && isReported("SAMPLE", "starts=1"));
+				.until(() -> StoredData.isReported(topic(), "STATUS", "keys.failing=2") && StoredData.isReported(topic(), "SAMPLE", "starts=1"));
 			http.post("queues/" + ID, Map.of("action", "pause", "reason", "INC-7"));
 			send("merged", 2);
 			assertThat(http.runJob(ID, Map.of("action", "merge", "offsets", "0@0", "beforeWaiting", "true"))).isOne();
@@ -102,14 +102,6 @@ record StoredKeys(Release release) {
 			.at("/command/plan/planId");
 		assertThat(http.post("queues/" + ID, Map.of("action", "dead-letter-key", "planId", plan, "reason", "INC-8"))
 			.at("/command/carriedOut")).isEqualTo("false");
-	}
-
-	private boolean isReported(String kind, String line) {
-		return Broker.records("queue-reports-" + topic())
-			.stream()
-			.filter((report) -> report.value() != null)
-			.map(StoredRecord::of)
-			.anyMatch((report) -> report.key().contains(kind) && report.value().lines().anyMatch(line::equals));
 	}
 
 	private void send(String key, int value) {

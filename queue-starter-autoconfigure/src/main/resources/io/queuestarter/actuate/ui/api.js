@@ -4,8 +4,7 @@ import { withCsrfToken } from './csrf.js';
 import { NO_PROMPT, offerLogin, withLogin } from './login.js';
 import { textOf } from './problems.js';
 
-// The second type asks an instance of release 7 behind the same balancer for the documented JSON.
-const ACCEPT = 'application/json, application/vnd.queue-starter.page';
+const ACCEPT = 'application/json';
 
 const JSON_BODY = { 'Content-Type': 'application/json' };
 

@@ -1,6 +1,6 @@
 // The keys of an ordered queue that wait: those that fail, the deepest and the oldest.
 
-import { Failure, get } from './api.js';
+import { get } from './api.js';
 import { cancelKey, recordControls } from './controls.js';
 import { h, link, quiet, show, table } from './dom.js';
 import { failingKeyControls, progressOf } from './endings.js';
@@ -73,9 +73,8 @@ export async function keysOf(id, after) {
   if (!found || after || found.failing <= found.keys.filter((key) => key.failingSince).length) {
     return found;
   }
-  // An instance of release 7 behind the same balancer has no pages.
   /** @type {KeyList} */
-  const failing = await get(['queues', id, 'keys'], { after: 'start' }).catch((error) => error instanceof Failure && error.code === 400 ? found : Promise.reject(error));
+  const failing = await get(['queues', id, 'keys'], { after: 'start' });
   const others = found.keys.filter((key) => !key.failingSince && !failing.keys.some(({ partition, first }) => partition === key.partition && first.offset === key.first.offset));
   return { ...failing, keys: [...failing.keys, ...others] };
 }

@@ -47,7 +47,7 @@ record ConfigurationFiles(ConfigurableEnvironment environment, Map<String, Map<S
 
 	/** Matches the keys whose changes apply without a restart. */
 	private static final Pattern RELOADABLE_KEYS = Pattern.compile(
-			"(?i)(kafka-?queue\\.(listeners|defaults|preset)|spring\\.(config|ssl\\.bundle|security\\.oauth2\\.client))\\b.*");
+			"(?i)(kafka-?queue\\.(listeners|defaults)|spring\\.(config|ssl\\.bundle|security\\.oauth2\\.client))\\b.*");
 
 	/**
 	 * Matches the keys that configure something. Other keys are only used in

@@ -40,8 +40,8 @@ record PlanId(String queue, Instant expires, Map<String, String> parameters, Pla
 	private static final int MAX_LENGTH = 16 * 1024 * 1024;
 
 	/**
-	 * Release 7 would ignore this condition, and take letters that the plan has not
-	 * counted. So an id with it has a further byte, for which that release refuses it.
+	 * An id with this condition ends with a further byte. Release 8 refuses it otherwise,
+	 * and its instances must be able to execute the plans of this version.
 	 */
 	private static final String MARKED_CONDITION = "kind";
 

@@ -38,21 +38,6 @@ import io.queuestarter.setting.QueueProperties;
  */
 public final class LenientValueBinding implements ConfigurationPropertiesBindHandlerAdvisor {
 
-	private static final ConfigurationPropertyName PRESET = VariableNames.ROOT.append("preset");
-
-	/**
-	 * The values of {@code 2027b} are the built-in ones. An application that has chosen
-	 * others must not get these unawares.
-	 */
-	private static void refuseOtherDefaults(String preset, ConfigurationProperty property) {
-		if (!preset.isEmpty() && !preset.equalsIgnoreCase("2027b")) {
-			throw new QueueConfigurationException(
-					PRESET + " (" + property.getOrigin() + ") is '" + preset
-							+ "', but there is only one set of defaults.",
-					"Read in CHANGELOG.md what changes for your queues, and then remove the key.");
-		}
-	}
-
 	/** Parses a text that Spring Boot has refused. Returns null if that fails, too. */
 	private static @Nullable Object parseLeniently(ConfigurationPropertyName name, String text, Class<?> type) {
 		if (type == QueueProperties.Dlq.class) {
@@ -102,9 +87,6 @@ public final class LenientValueBinding implements ConfigurationPropertiesBindHan
 					if (WrittenNumbers.isRate(property)) {
 						String rate = numbers.rateText(property, result.toString());
 						return (rate != null) ? super.onSuccess(name, target, context, rate) : null;
-					}
-					if (name.equals(PRESET)) {
-						refuseOtherDefaults(Quotes.strip(result.toString()), property);
 					}
 				}
 				if (VariableNames.ROOT.isAncestorOf(name) && result instanceof List<?> list

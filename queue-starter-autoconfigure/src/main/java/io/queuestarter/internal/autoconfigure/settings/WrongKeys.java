@@ -44,9 +44,6 @@ public final class WrongKeys {
 	private static final Pattern OF_KUBERNETES = Pattern
 		.compile(".*_(SERVICE_HOST|SERVICE_PORT_.+|PORT|PORT_\\d+_(TCP|UDP|SCTP)(_PROTO|_ADDR)?)");
 
-	/** Matches the joined words of removed settings that are in none of our sections. */
-	private static final Pattern REMOVED = Pattern.compile("requireunits|endpointsstandardjson");
-
 	/**
 	 * Matches joined words that name roles for the endpoints, also without their section,
 	 * or with letters missing or swapped.
@@ -193,8 +190,7 @@ public final class WrongKeys {
 				return false;
 			}
 			if (this.match == null) {
-				return isInOurPlace()
-						&& (REMOVED.matcher(joined).matches() || VariableNames.isSection(this.written.words().get(0)));
+				return isInOurPlace() && VariableNames.isSection(this.written.words().get(0));
 			}
 			// A health indicator or a feature may have our name, and a switch.
 			if (isSwitch()) {

@@ -1,7 +1,6 @@
 package io.queuestarter.internal.control.commands;
 
 import java.net.URLDecoder;
-import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
 import java.time.Instant;
@@ -52,9 +51,9 @@ import io.queuestarter.internal.engine.admission.KeyOutcome;
  * Actions other than a pause and those for one record are "wrapped": they are written as
  * a RETRY whose target names no record, but holds the real action, value and target. An
  * instance reports an unknown action as unreadable, so the format keeps these disguises.
- * An action on keys is a CANCEL_JOB, whose value begins with the outcome. Many commands
- * for single keys have a shorter form, which PackedKeyCommands describes. Commands for
- * tenants have no disguise, because no instance may ignore them; see TenantCommand.
+ * An action on failing keys is a CANCEL_JOB, whose value begins with the outcome. Up to
+ * format version 24, so was one on a single key. Commands for single keys and for tenants
+ * have lines of their own; see PackedKeyCommands and TenantCommand.
  */
 record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<String, Long> writers,
 		List<Command> commands, List<String> unreadable) {
@@ -82,9 +81,6 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 	 * their minimum.
 	 */
 	private static final int PAUSE_LENGTH = 140;
-
-	/** Up to this many commands for single keys keep the form that all versions read. */
-	private static final int MAX_UNPACKED_KEYS = 12;
 
 	/** Characters that an action on a few failing keys, or its plan, takes. */
 	private static final int FAILING_KEYS_LENGTH = 260;
@@ -218,12 +214,11 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 		if (this.source != null) {
 			lines.add(headingLine(SOURCE, this.source.topic(), this.source.identity() + " ".repeat(padding)));
 		}
-		List<Command> packed = (ofKeys.size() > MAX_UNPACKED_KEYS) ? ofKeys : List.of();
 		lines.addAll(this.commands);
-		lines.removeAll(packed);
+		lines.removeAll(ofKeys);
 		return Stream
-			.of(lines.stream().map(StoredRate::disguise).map(CommandMetadata::write),
-					PackedKeyCommands.write(packed).stream(), this.unreadable.stream())
+			.of(lines.stream().map(StoredRate::escape).map(CommandMetadata::write),
+					PackedKeyCommands.write(ofKeys).stream(), this.unreadable.stream())
 			.flatMap(Function.identity())
 			.collect(Collectors.joining("\n"));
 	}
@@ -248,12 +243,8 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 		return Stream
 			.of(command.action().name(), command.target(), command.since().toString(),
 					Objects.toString(command.until(), ""), command.by(), command.reason())
-			.map(CommandMetadata::encode)
+			.map(PackedKeyCommands::encode)
 			.collect(Collectors.joining(" "));
-	}
-
-	private static String encode(String field) {
-		return URLEncoder.encode(field, StandardCharsets.UTF_8);
 	}
 
 	/** Cuts each author and reason to a number of stored characters. */
@@ -265,13 +256,13 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 	}
 
 	private static String cut(String text, int length) {
-		if (encode(text).length() <= length) {
+		if (PackedKeyCommands.encode(text).length() <= length) {
 			return text;
 		}
 		StringBuilder kept = new StringBuilder();
 		int remaining = length - ELLIPSIS.length();
 		for (int point : text.codePoints().limit(length).toArray()) {
-			remaining -= encode(Character.toString(point)).length();
+			remaining -= PackedKeyCommands.encode(Character.toString(point)).length();
 			if (remaining >= 0) {
 				kept.appendCodePoint(point);
 			}

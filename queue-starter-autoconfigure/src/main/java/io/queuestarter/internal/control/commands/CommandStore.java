@@ -308,20 +308,6 @@ public final class CommandStore {
 		}
 	}
 
-	/**
-	 * Removes the pauses of tenants that have expired. Release 7 cannot read their end,
-	 * so it would start no record after a rollback.
-	 */
-	void removeExpiredTenantPauses() {
-		metadataByPartition().forEach((partition, metadata) -> metadata.commands()
-			.stream()
-			.filter((command) -> command.action() == Command.Action.PAUSE_TENANT
-					&& command.isOver(this.time.brokerNow()))
-			.findFirst()
-			.filter((expired) -> !mayHidePause())
-			.ifPresent((expired) -> remove(partition, expired.target())));
-	}
-
 	/** Commits the commands again, also unreadable ones, so that they do not expire. */
 	void renew() {
 		// First, so that little time passes between the read and the write.

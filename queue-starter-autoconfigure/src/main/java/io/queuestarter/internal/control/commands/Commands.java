@@ -363,7 +363,6 @@ public final class Commands {
 			applyStored();
 			markRequestAnswered(request);
 			this.store.repair();
-			this.store.removeExpiredTenantPauses();
 			this.announcer.announceNew(this.store);
 			this.markNotes.addOwn(this.store);
 			return true;

@@ -10,14 +10,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
-import java.util.regex.Pattern;
 
 import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.internal.engine.admission.KeyOutcome;
 
 /**
- * A short form for many {@link KeyCommand key commands}. In a stopped partition, none of
+ * A short form for {@link KeyCommand key commands}. In a stopped partition, none of
  * them ends until enough keys have one, so the store must hold them all at once.
  * <p>
  * A line has {@code KEYS}, and the outcome, partition, author and reason that its
@@ -29,9 +28,6 @@ final class PackedKeyCommands {
 	private static final String MARKER = "KEYS";
 
 	private static final int NUMBERS = 6;
-
-	/** An unreadable line with this word pauses the queue in earlier versions. */
-	private static final Pattern PAUSE = Pattern.compile("(?i)(?<=paus)e");
 
 	private PackedKeyCommands() {
 	}
@@ -62,8 +58,7 @@ final class PackedKeyCommands {
 	}
 
 	static String encode(String field) {
-		return PAUSE.matcher(URLEncoder.encode(field, StandardCharsets.UTF_8))
-			.replaceAll((letter) -> "%" + Integer.toHexString(letter.group().charAt(0)));
+		return URLEncoder.encode(field, StandardCharsets.UTF_8);
 	}
 
 	/** Returns no command if the line has another form, or is damaged. */

@@ -7,10 +7,9 @@ import java.util.regex.Pattern;
 import io.queuestarter.internal.base.names.WrittenRate;
 
 /**
- * How a command for the rate of a queue or lane is stored. Release 7 reads only whole
- * numbers per second, and would run without a limit after any other value. So the stored
- * value is the next lower whole number, at least 1, and the reason begins with the exact
- * rate, as in {@code (30/m) INC-7}.
+ * Reads the rates of format versions 23 and 24. Their value is the next lower whole
+ * number per second, at least 1, and their reason begins with the exact rate, as in
+ * {@code (30/m) INC-7}.
  */
 final class StoredRate {
 
@@ -21,17 +20,13 @@ final class StoredRate {
 	private StoredRate() {
 	}
 
-	/** The stored form of a command. Other commands than rates stay as they are. */
-	static Command disguise(Command command) {
-		Optional<String> whole = wholeOf(command, String.valueOf(command.value()));
-		// A reason that looks like an exact rate must not be taken for one.
-		if (whole.isEmpty() || (whole.get().equals(command.value()) && !EXACT.matcher(command.reason()).matches())) {
-			return command;
-		}
-		return with(command, whole.get(), "(" + command.value() + ") " + command.reason());
+	/** Keeps {@link #restore} from taking a reason for the rate. */
+	static Command escape(Command command) {
+		return restore(command).equals(command) ? command
+				: with(command, String.valueOf(command.value()), "(" + command.value() + ") " + command.reason());
 	}
 
-	/** Reverses {@link #disguise}. */
+	/** The command with its exact rate. Any other command stays as it is. */
 	static Command restore(Command stored) {
 		Matcher exact = EXACT.matcher(stored.reason());
 		return (exact.matches()

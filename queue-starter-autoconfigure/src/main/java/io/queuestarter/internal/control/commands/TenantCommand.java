@@ -22,8 +22,6 @@ import io.queuestarter.internal.engine.pace.TenantDirective;
  * name, because targets appear in reports, which must not have the values of headers.
  * <p>
  * The line has seven fields: action, tenant, argument, start, end, author and reason.
- * Release 7 cannot read it, so it keeps the line and reports it. Only the line of a pause
- * has the word {@code PAUSE}, which makes that release start no record at all.
  *
  * @param tenant its name, as records in memory have it
  * @param argument the rate, the text of a {@link TenantPlan} or of a

@@ -279,13 +279,13 @@ public final class Reports implements AutoCloseable {
 	 */
 	public Group withTenant(Queue queue, String tenantId) {
 		reporter(queue).want(tenantId);
-		return withAnswers(queue, (status) -> !status.tenants().isReported() || status.tenants().covers(tenantId));
+		return withAnswers(queue, (status) -> status.tenants().covers(tenantId));
 	}
 
 	/** Asks all instances for certain keys, and waits for their reports. */
 	public Group withKeys(Queue queue, KeyQuestion question) {
 		reporter(queue).want(question);
-		return withAnswers(queue, (status) -> status.keys().known() == null || status.keys().covers(question));
+		return withAnswers(queue, (status) -> status.keys().covers(question));
 	}
 
 	private Group withAnswers(Queue queue, Predicate<Status> needsNoWait) {

@@ -91,12 +91,11 @@ final class SearchCursor {
 			for (int left = Math.min(in.readInt(), MAX_PARTITIONS); left > 0; left--) {
 				cursor.positions.put(readPartition(in), in.readLong());
 			}
-			// A text that ends here has no dangerous records.
-			for (int left = (cursor.positions.size() < MAX_PARTITIONS) ? Math.min(in.read(), MAX_DANGEROUS)
-					: 0; left > 0; left--) {
+			for (int left = Math.min(in.readUnsignedByte(), MAX_DANGEROUS); left > 0; left--) {
 				cursor.dangerous.add(in.readInt());
 			}
-			if (cursor.positions.size() < MAX_PARTITIONS && in.read() >= 0) {
+			// Release 8 may leave this part out.
+			if (in.read() >= 0) {
 				cursor.forgottenCopies = Math.max(0, in.readLong());
 				for (int left = Math.min(in.readInt(), MAX_PARTITIONS); left > 0; left--) {
 					cursor.forgotten.put(readPartition(in), new LogSpan(in.readLong(), in.readLong()));
@@ -154,9 +153,7 @@ final class SearchCursor {
 			for (int position : this.dangerous) {
 				out.writeInt(position);
 			}
-			// Without this part, release 7 can continue the search.
-			if (!this.forgotten.isEmpty()) {
-				out.write(1);
+			out.write(1);
 				out.writeLong(this.forgottenCopies);
 				out.writeInt(this.forgotten.size());
 				for (Map.Entry<TopicPartition, LogSpan> span : this.forgotten.entrySet()) {
@@ -165,7 +162,6 @@ final class SearchCursor {
 					out.writeLong(span.getValue().start());
 					out.writeLong(span.getValue().end());
 				}
-			}
 		});
 	}
 

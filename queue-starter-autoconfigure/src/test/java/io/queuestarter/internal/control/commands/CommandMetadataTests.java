@@ -2,7 +2,6 @@ package io.queuestarter.internal.control.commands;
 
 import java.time.Instant;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -35,14 +34,14 @@ class CommandMetadataTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "50, INC-7, 50, INC-7", "30/m, INC-7, 1, %2830%2Fm%29+INC-7", "2.5, '', 2, %282.5%29+",
+	@CsvSource({ "50, INC-7, 50, INC-7", "30/m, INC-7, 30%2Fm, INC-7", "2.5, '', 2.5, ''",
 			"1, (30/m) before, 1, %281%29+%2830%2Fm%29+before" })
-	void rateIsStoredWithAWholeNumberForRelease7(String rate, String reason, String whole, String storedReason) {
+	void rateIsStoredAsItWasWritten(String rate, String reason, String stored, String storedReason) {
 		CommandMetadata metadata = CommandMetadata.emptyOf("billing")
 			.with(List.of(new Command(Command.Action.LIMIT, "eu/rate", Instant.EPOCH, null, "ops", reason, rate)));
 
 		assertThat(metadata.text(false))
-			.endsWith("RETRY LIMIT+" + whole + "+eu%2Frate 1970-01-01T00%3A00%3A00Z  ops " + storedReason);
+			.endsWith("RETRY LIMIT+" + stored + "+eu%2Frate 1970-01-01T00%3A00%3A00Z  ops " + storedReason);
 		assertThat(read(metadata.text(false))).isEqualTo(metadata);
 	}
 
@@ -71,7 +70,7 @@ class CommandMetadataTests {
 	}
 
 	@Test
-	void hundredKeyCommandsFitIntoOneCommitAndLookLikeNoPause() {
+	void hundredKeyCommandsFitIntoOneCommit() {
 		Instant now = Instant.parse("2026-01-01T00:00:00.123456Z");
 		List<Command> commands = IntStream.range(0, 100)
 			.mapToObj((key) -> new KeyCommand(KeyOutcome.SKIP, new TopicPartition("pause", 3), 5_000_000 + key,
@@ -83,37 +82,16 @@ class CommandMetadataTests {
 
 		assertThat(text).hasSizeLessThan(3_000);
 		assertThat(read(text).commands()).isEqualTo(commands);
-		assertThat(text.lines().skip(1)).singleElement().asString().doesNotContainIgnoringCase("pause");
+		assertThat(text.lines().skip(1)).hasSize(1);
 		assertThat(read(text + ".1").unreadable()).hasSize(1);
 	}
 
-	@Test
-	void keyCommandIsStoredAsTheCancellationOfAnUnknownJob() {
-		Command command = new KeyCommand(KeyOutcome.DEAD_LETTER, new TopicPartition("trips", 1), 15, 44, 44, 7, 8)
-			.command(Instant.EPOCH, "ann", "why");
-
-		String text = CommandMetadata.EMPTY.with(List.of(command)).signed("billing", "writer", 1).text(false);
-
-		assertThat(text).contains("RETRY CANCEL_JOB+dead-letter_44_7_8+%2Fkey%2Ftrips-1%4015-44%2F ");
-		assertThat(read(text).commands()).containsExactly(command);
-	}
-
-	/**
-	 * Release 7 reads only lines of six fields, keeps all others, and starts no record if
-	 * one of those has the word "pause".
-	 */
 	@ParameterizedTest
 	@EnumSource(mode = EnumSource.Mode.MATCH_ALL, names = ".*TENANT.*")
-	void onlyThePauseOfATenantStopsReleaseSeven(Command.Action action) {
-		Command command = forTenant(action, "pause inc", Map.of(new TopicPartition("pause", 1), 7L))
-			.command(Instant.EPOCH, null, "Pause", "instead of a PAUSE");
+	void idOfACommandForATenantDoesNotNameIt(Command.Action action) {
+		Command command = forTenant(action, "acme inc", Map.of(new TopicPartition("trips", 1), 7L))
+			.command(Instant.EPOCH, null, "ann", "INC-7");
 
-		String text = CommandMetadata.EMPTY.with(List.of(command)).signed("billing", "writer", 1).text(false);
-
-		String line = text.lines().toList().getLast();
-		assertThat(line.split(" ", -1)).hasSize(7);
-		assertThat(line.toUpperCase(Locale.ROOT).contains("PAUSE")).isEqualTo(action == Command.Action.PAUSE_TENANT);
-		assertThat(read(text).commands()).containsExactly(command);
 		assertThat(command.id()).doesNotContain("inc");
 	}
 

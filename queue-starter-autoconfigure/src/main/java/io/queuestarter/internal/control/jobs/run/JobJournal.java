@@ -54,14 +54,13 @@ final class JobJournal {
 	private final OperatorAction action;
 
 	/**
-	 * For withdrawals. It has no target, because release 7 takes any event with a target
-	 * for a merge.
+	 * For withdrawals, which have no target.
 	 */
 	private final OperatorAction jobOnly;
 
 	/**
-	 * For reservations, which name their job only by its time. After a crash, release 7
-	 * would take an event with the job's id as proof that the letter has not run.
+	 * For reservations, which name their job only by its time. After a crash, an event
+	 * with the job's id would count as the result of the letter.
 	 */
 	private final OperatorAction timeOnly;
 

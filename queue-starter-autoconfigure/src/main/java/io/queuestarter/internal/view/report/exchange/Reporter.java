@@ -362,7 +362,7 @@ public final class Reporter {
 							lane.outcomes().acknowledgedCount()))
 					.toList(),
 				followed(), this.rates, this.tenantLoans, tenantDelays(), this.instance.deadLetters().depth(own),
-				this.instance.deadLetters().age(), tenants, this.outcomes.recent(), true, StuckCalls.of(own),
+				this.instance.deadLetters().age(), tenants, this.outcomes.recent(), StuckCalls.of(own),
 				this.instance.application(), Keys.of(keys, keyQuestions), messages.byPosition());
 	}
 

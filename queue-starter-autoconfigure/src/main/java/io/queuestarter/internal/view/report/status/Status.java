@@ -41,8 +41,6 @@ import io.queuestarter.internal.view.observe.RecentOutcomes;
  * @param deadLettersAge age of that count
  * @param tenants its worst tenants
  * @param recent how its latest records have ended
- * @param awaitsCalls always true since format version 14; release 7 hands over running
- * calls only if all other instances report that
  * @param stuckCalls its calls that ignore their cancellation
  * @param application its version and start
  * @param keys the keys that wait
@@ -54,7 +52,7 @@ public record Status(String instance, QueueState state, Load load, LimitReason l
 		Map<String, Integer> sources, List<PartitionStatus> partitions, List<Lane> lanes, Followed commands,
 		Map<String, RateShare.Use> rates, TenantLoans tenantLoans, Map<String, Map<String, Long>> tenantDelays,
 		@Nullable Long deadLetters, Duration deadLettersAge, Tenants tenants, RecentOutcomes recent,
-		boolean awaitsCalls, StuckCalls stuckCalls, Application application, Keys keys,
+		StuckCalls stuckCalls, Application application, Keys keys,
 		Map<String, ErrorMessage> messages) {
 
 	/** The start of the error that says that commits fail. */

@@ -7,7 +7,8 @@ import java.util.List;
  * stays small. To learn of another tenant, an instance puts its id into {@code wanted},
  * and the others add it to their lists.
  *
- * @param isReported {@code false} for release 7, which reports no backlogs of tenants
+ * @param isReported always {@code true}; without it, release 8 takes the list for
+ * incomplete
  * @param listed the worst tenants and the answered ones
  * @param unlisted number of its other tenants
  * @param unlistedRecords the backlog of those
@@ -22,8 +23,8 @@ public record Tenants(boolean isReported, List<TenantStatus> listed, int unliste
 
 	/** Whether the list has all that the instance knows of a tenant. */
 	public boolean covers(String id) {
-		return this.isReported && (this.unlisted == 0 || this.answered.contains(id)
-				|| this.listed.stream().anyMatch((tenant) -> tenant.id().equals(id)));
+		return this.unlisted == 0 || this.answered.contains(id)
+				|| this.listed.stream().anyMatch((tenant) -> tenant.id().equals(id));
 	}
 
 }

@@ -71,7 +71,7 @@ public record GroupTenants(Group group, List<TenantStatus> worstFirst) {
 
 	/** Whether the tenants of each partition are reported. */
 	public boolean isComplete() {
-		return this.group.isComplete() && reported(this.group).allMatch(Tenants::isReported);
+		return this.group.isComplete();
 	}
 
 	/** Whether some instance has more tenants than it lists. */

@@ -59,7 +59,7 @@ class JobJournalTests {
 		assertThat(this.journal.allows(letter(2))).isFalse();
 	}
 
-	/** After a crash, release 7 doubts only letters without an event of the job. */
+	/** After a crash, a search doubts only letters without an event of the job. */
 	@Test
 	void reservationNamesItsJobOnlyByItsTime() {
 		this.journal.reserve(letter(1));

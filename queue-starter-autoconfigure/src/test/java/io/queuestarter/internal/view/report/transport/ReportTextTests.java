@@ -100,7 +100,6 @@ class ReportTextTests {
 						3, 4, true, 5, List.of("ab"), List.of("cd")),
 				new RecentOutcomes(new OutcomeCounts(2, Map.of("a.B", 0.5), Map.of(), Map.of()), OutcomeCounts.NONE, 1,
 						1, 0, null, true, "a.C", new Standstill(3, 2, 1, "a.D")),
-				true,
 				new StuckCalls(4, List.of(new StuckCalls.Call("a.b-0@7", Duration.ofSeconds(40), List.of("a.E")))),
 				new Application("1.4", Instant.EPOCH, null),
 				new Keys(1, 30,
