@@ -5,8 +5,8 @@ package io.queuestarter;
  * <p>
  * With any ordering but {@link #UNORDERED}, a record starts once the record before it is
  * settled. Retries therefore keep the order. No attempt starts while an earlier call of
- * its key still runs, even if that call has timed out and ignores its interrupt. An
- * operator's {@code skip} ends that wait.
+ * its key still runs, even if that call has timed out. An operator's {@code skip} ends
+ * that wait.
  * <p>
  * A failing or unreadable record holds its key, and is retried until it succeeds. It is
  * dead-lettered only if code, a setting such as {@code retry.max-attempts} or an operator

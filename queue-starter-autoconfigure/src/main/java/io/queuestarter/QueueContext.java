@@ -93,7 +93,8 @@ public interface QueueContext {
 	 * An attempt is cancelled if it times out, if its partition is revoked or if its
 	 * record moves to another topic. A handler that still runs at the {@link #deadline()}
 	 * is cancelled even if its record is settled. The thread of a cancelled handler is
-	 * interrupted.
+	 * interrupted, but a virtual thread of an ordered queue, or one that waits for its
+	 * database, only five minutes later.
 	 * @return {@code true} if the attempt was cancelled
 	 */
 	boolean isCancelled();

@@ -281,6 +281,24 @@ class StuckCallTests {
 		this.world.finish(2 * MINUTE);
 	}
 
+	/** The call's deadline is after 30 s. */
+	@ParameterizedTest
+	@CsvSource({ "130000, 170000", "400000, 0" })
+	void waitForACallCountsFromItsDeadline(long ageMillis, long waitMillis) {
+		start(ordered().on(2, 2), 10 * MINUTE);
+		this.world.isWatched = false;
+		this.world.run(ageMillis);
+		long start = this.world.millis();
+
+		try (LogLines log = LogLines.of(PartitionRevoker.class.getName(), Level.ERROR)) {
+			this.world.leave(owner());
+
+			assertThat(log.texts(Level.ERROR)).anyMatch((line) -> line.contains("[trips-0@0] still run"));
+		}
+		assertThat(this.world.millis() - start).isBetween(waitMillis, waitMillis + 1_000);
+		this.world.finish(10 * MINUTE);
+	}
+
 	@ParameterizedTest
 	@ValueSource(strings = { "closed", "skipped", "unordered" })
 	void stopDoesNotWaitForTheCallIfThatIsOfNoUse(String reason) {

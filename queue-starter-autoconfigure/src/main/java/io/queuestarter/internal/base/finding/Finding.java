@@ -202,12 +202,13 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		HEAP_LIMIT,
 
 		/**
-		 * Handlers <a href="concepts/failures.md#stuck-handlers">ignore their
-		 * interrupt</a>, and so keep their keys, or so many do that some keep their
+		 * Handlers <a href="concepts/failures.md#stuck-handlers">go on after their
+		 * cancellation</a>, and so keep their keys, or so many do that some keep their
 		 * slots. A key can also wait for an asynchronous result or acknowledgment.
 		 * <p>
 		 * The page shows their stacks. Give these calls a timeout. The action
-		 * {@code skip} frees a key, and restarting the application frees keys and slots.
+		 * {@code retry} interrupts a call, {@code skip} frees a key, and restarting the
+		 * application frees keys and slots.
 		 */
 		HANDLERS_STUCK,
 

@@ -158,9 +158,9 @@ public final class OneTimeCommands {
 		if (delivery == null) {
 			return records.isFinished(command.offset()) ? 0 : null;
 		}
-		if (command.action() == Command.Action.RETRY
-				&& this.queue.lanes().interventionsFor(delivery).mustKeepWaiting(delivery)) {
-			return STILL_WAITS;
+		RecordInterventions interventions = this.queue.lanes().interventionsFor(delivery);
+		if (command.action() == Command.Action.RETRY && interventions.mustKeepWaiting(delivery)) {
+			return interventions.stuckHandlers().interruptCallsOf(delivery) ? 1 : STILL_WAITS;
 		}
 		return actOn(command, delivery) ? 1 : null;
 	}

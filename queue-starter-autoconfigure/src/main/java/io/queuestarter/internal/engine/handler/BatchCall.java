@@ -180,8 +180,8 @@ final class BatchCall extends TransactionGuard.Call implements HandlerCall, Ackn
 	}
 
 	/**
-	 * Called when an attempt is cancelled. Cancels the call if no attempt needs it any
-	 * more.
+	 * Called when an attempt is cancelled, and when its postponed interrupt is due.
+	 * Cancels the call if no attempt needs it any more.
 	 */
 	private void cancelled() {
 		Runnable action;
@@ -189,7 +189,7 @@ final class BatchCall extends TransactionGuard.Call implements HandlerCall, Ackn
 			if (!areAllCancelledOrDecided()) {
 				return;
 			}
-			if (this.worker != null) {
+			if (this.worker != null && this.attempts.stream().noneMatch(Attempt::isInterruptPostponed)) {
 				this.worker.interrupt();
 			}
 			action = this.cancellation;

@@ -187,7 +187,9 @@ enum ResultKind {
 				CompletionStage<?> end = DetachedWork.toStage(result);
 				controls.onDetached().run();
 				if (result instanceof Thread thread) {
-					controls.interrupts().add(thread::interrupt);
+					// The interrupt of a virtual thread would hide the end of its
+					// request.
+					(thread.isVirtual() ? controls.lastResorts() : controls.interrupts()).add(thread::interrupt);
 					yield end;
 				}
 				yield cancelledLast(end, controls);

@@ -40,7 +40,7 @@ public final class SendTransactionLimiter {
 		return this.producers;
 	}
 
-	/** Waits for a permit. If the attempt times out, its interrupt ends the wait. */
+	/** Waits for a permit, or until the thread is interrupted. */
 	Permit acquire() {
 		try {
 			this.permits.acquire();

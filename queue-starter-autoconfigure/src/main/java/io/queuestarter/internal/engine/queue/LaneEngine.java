@@ -610,6 +610,7 @@ public final class LaneEngine {
 	/** Closes the components that do not stop with the container. */
 	void close() {
 		stopPeriodicChecks();
+		this.stuckHandlers.close();
 		if (this.gate != null) {
 			this.gate.close();
 		}

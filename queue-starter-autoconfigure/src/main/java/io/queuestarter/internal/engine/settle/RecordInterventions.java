@@ -34,7 +34,8 @@ import io.queuestarter.internal.engine.waiting.Routes;
  * Moves, dead-letters, skips or retries a record outside the normal course: because it
  * would block its partition, because it crashes the process, or on an operator's command.
  * The record's wait is ended, or its running attempt is cancelled. If the handler
- * finishes first, its result counts. <em>Thread-safe; never blocks.</em>
+ * finishes first, its result counts. Only an operator's command interrupts a call whose
+ * interrupt is postponed. <em>Thread-safe; never blocks.</em>
  */
 public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeApplier applier,
 		ParkedRecords parkedRecords, StuckHandlers stuckHandlers, boolean isOrdered, TimeSource time) {
@@ -169,7 +170,7 @@ public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeA
 	/** Also tells a listener once the record is claimed, before its letter is written. */
 	public boolean deadLetter(Delivery delivery, Destination destination, String why, Consumer<Delivery> onClaim) {
 		Failure failure = failure(delivery, DeadLetterReason.OPERATOR, why);
-		return intervene(delivery, true, ANY, failure.error(), () -> {
+		return interveneForOperator(delivery, true, failure.error(), () -> {
 			onClaim.accept(delivery);
 			return publish(delivery, destination, failure);
 		}) || delivery.refetchThen(() -> deadLetter(delivery, destination, why, onClaim));
@@ -208,7 +209,7 @@ public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeA
 	public boolean skip(Delivery delivery, String why, Consumer<Delivery> onClaim) {
 		TaskQueue<Delivery> queue = delivery.queue();
 		boolean isFirst = queue != null && !queue.isFollower(delivery);
-		boolean isSkipped = intervene(delivery, false, ANY, new QueueException(why, null), () -> {
+		boolean isSkipped = interveneForOperator(delivery, false, new QueueException(why, null), () -> {
 			onClaim.accept(delivery);
 			return delivery.settle(DeliveryState.DECIDING);
 		});
@@ -244,7 +245,7 @@ public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeA
 		if (queue == null || delivery.state() == DeliveryState.QUEUED) {
 			return queue != null;
 		}
-		return intervene(delivery, false, ANY, new QueueException(why, null), () -> {
+		return interveneForOperator(delivery, false, new QueueException(why, null), () -> {
 			boolean isQueued = delivery.move(DeliveryState.DECIDING, DeliveryState.QUEUED);
 			if (isQueued) {
 				delivery.requeue(queue);
@@ -332,6 +333,13 @@ public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeA
 			this.copyWriter.publish(delivery, failure, destination);
 		}
 		return isOurs;
+	}
+
+	private boolean interveneForOperator(Delivery delivery, boolean needsContent, @Nullable Throwable why,
+			BooleanSupplier consequence) {
+		boolean hasEffect = intervene(delivery, needsContent, ANY, why, consequence);
+		this.stuckHandlers.interruptCallsOf(delivery);
+		return hasEffect;
 	}
 
 	/**

@@ -36,10 +36,12 @@ import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 
 /**
- * Tracks stuck handlers: those that ignore the interrupt of their cancelled attempt, and
- * those that settled their record but do not return. The latter are cancelled at their
+ * Tracks stuck handlers: those that go on although their attempt is cancelled, and those
+ * that settled their record but do not return. The latter are cancelled at their
  * deadline, and their record stays settled. After a grace period the slot of a cancelled
- * handler is released, up to a maximum number of extra threads.
+ * handler is released, up to a maximum number of extra threads. That maximum does not
+ * apply to a handler whose interrupt is postponed. Such a handler is interrupted after
+ * five minutes.
  * <p>
  * In an ordered queue, a cancelled handler <em>holds its key</em> until it returns, or
  * until an operator frees that key. The key's next attempt is parked meanwhile. So does
@@ -63,6 +65,8 @@ public final class StuckHandlers implements RecordHolder {
 
 	/** A handler that obeys its interrupt returns within this time. */
 	private static final long REACTION_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+	private static final long POSTPONED_NANOS = TimeUnit.MINUTES.toNanos(5);
 
 	private final Dispatcher<Delivery> dispatcher;
 
@@ -175,11 +179,31 @@ public final class StuckHandlers implements RecordHolder {
 	}
 
 	/**
-	 * Frees the key of a record for an operator. Handlers that were cancelled just now
-	 * still get their grace period.
+	 * Frees the key of a record for an operator, and interrupts its handlers. Those that
+	 * were cancelled just now still get their grace period.
 	 */
 	public void freeKeyOf(Delivery delivery) {
-		holders(delivery).forEach((handler) -> handler.isSkipped = true);
+		holders(delivery).forEach((handler) -> {
+			handler.isSkipped = true;
+			handler.interruptIfPostponed();
+		});
+	}
+
+	/**
+	 * Interrupts the cancelled handlers of a record for an operator.
+	 * @return whether any had not been interrupted yet
+	 */
+	public boolean interruptCallsOf(Delivery delivery) {
+		boolean isAnyInterrupted = false;
+		for (Cancelled handler : this.cancelled) {
+			isAnyInterrupted |= handler.attempt.delivery() == delivery && handler.interruptIfPostponed();
+		}
+		return isAnyInterrupted;
+	}
+
+	/** Interrupts all cancelled handlers, because no further check will do so. */
+	public void close() {
+		this.cancelled.forEach(Cancelled::interruptIfPostponed);
 	}
 
 	/**
@@ -281,13 +305,18 @@ public final class StuckHandlers implements RecordHolder {
 		if (handler.graceEnd == null && nowNanos - handler.sinceNanos >= this.graceNanos) {
 			handler.graceEnd = this.time.now();
 		}
-		if (!handler.leaked && handler.graceEnd != null && this.leaked.get() < this.maxLeaked && attempt.claimSlot()) {
+		if (nowNanos - handler.sinceNanos >= POSTPONED_NANOS) {
+			handler.interruptIfPostponed();
+		}
+		boolean isPostponed = attempt.isInterruptPostponed();
+		if (!handler.leaked && handler.graceEnd != null && (isPostponed || this.leaked.get() < this.maxLeaked)
+				&& attempt.claimSlot()) {
 			handler.leaked = true;
 			int lost = this.leaked.incrementAndGet();
 			this.dispatcher.release(attempt.slot());
-			this.leakLogLimit.warn(LOGGER,
-					"Handler of {} ignored cancellation; its slot was released ({} of {} allowed){}", attempt, lost,
-					this.maxLeaked,
+			this.leakLogLimit.warn(LOGGER, "Handler of {} ignored cancellation; its slot was released ({}){}", attempt,
+					isPostponed ? "it is interrupted after five minutes, because its server would work on"
+							: lost + " of " + this.maxLeaked + " allowed",
 					handler.holdsKey() ? ". Its key waits until it returns, or until the action skip" : "");
 		}
 		return false;
@@ -428,6 +457,15 @@ public final class StuckHandlers implements RecordHolder {
 			this.attempt = attempt;
 			this.key = key;
 			this.sinceNanos = sinceNanos;
+		}
+
+		/** Any thread may call it. Returns whether it had an effect. */
+		boolean interruptIfPostponed() {
+			boolean isPostponed = this.attempt.isInterruptPostponed() && !this.attempt.hasLeft();
+			if (isPostponed) {
+				this.attempt.interrupt();
+			}
+			return isPostponed;
 		}
 
 		boolean holdsKey() {

@@ -13,11 +13,11 @@ import io.queuestarter.internal.engine.settle.StuckHandlers.Blockage;
 import io.queuestarter.internal.engine.settle.StuckHandlers.HeldKey;
 
 /**
- * Reports a finding if stuck handlers block slots or keys. A handler is stuck if it
- * ignores the interrupt of its cancelled attempt. The queue normally releases its slot
- * anyway, but only up to a maximum number of extra threads. Further stuck handlers keep
- * their slots. In an ordered queue, each keeps its key, and so does the asynchronous work
- * of a cancelled attempt.
+ * Reports a finding if stuck handlers block slots or keys. A handler is stuck if it goes
+ * on although its attempt is cancelled. The queue normally releases its slot anyway, but
+ * only up to a maximum number of extra threads. Further stuck handlers keep their slots.
+ * In an ordered queue, each keeps its key, and so does the asynchronous work of a
+ * cancelled attempt.
  */
 final class StuckHandlerCheck {
 
@@ -52,7 +52,9 @@ final class StuckHandlerCheck {
 				+ oldest.delivery()
 				+ (oldest.hasLeft()
 						? ", whose asynchronous result or acknowledgment is outstanding. Give such work a timeout, and if the handler takes an Acknowledgment, always call acknowledge or nack."
-						: ", which ignores its interrupt. Give such calls a timeout.")
+						: oldest.isInterruptPostponed()
+								? ", which has not returned. It is interrupted five minutes after its cancellation, or by the action retry. Give such calls a timeout."
+								: ", which ignores its interrupt. Give such calls a timeout.")
 				+ " The action skip for that record frees its key, but the call may then overwrite later records.";
 	}
 

@@ -27,13 +27,16 @@ import io.queuestarter.internal.engine.delivery.attempt.Attempt;
  *
  * The last commit comes before this wait, so an eviction or a kill during it repeats no
  * finished record of these partitions. The result of a late call does not count: it was
- * interrupted, and may have done only a part of its work.
+ * cancelled, and may have done only a part of its work.
+ *
+ * For each call, the limit also counts from its deadline. Otherwise a call that never
+ * ends would stop the consumer in every rebalance.
  */
 public final class LateCalls {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(PartitionRevoker.class);
 
-	/** Calls that obey their interrupt end within this time, and are not logged. */
+	/** Calls that obey their cancellation end within this time, and are not logged. */
 	private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(1);
 
 	private static final long SLOW_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
@@ -65,51 +68,59 @@ public final class LateCalls {
 
 	/**
 	 * Waits until the calls for some partitions have returned, for up to 90% of
-	 * {@code max.poll.interval.ms}. It gives up earlier if the application closes the
-	 * queue, or starts it again.
+	 * {@code max.poll.interval.ms}, and for no call longer than that after its deadline.
+	 * It gives up earlier if the application closes the queue, or starts it again.
 	 * @param spentNanos time for which the group has waited already
 	 */
 	void await(Set<TopicPartition> partitions, long spentNanos) {
-		List<Attempt> calls = callsOf(partitions);
-		if (calls.isEmpty()) {
-			return;
-		}
 		long start = this.time.nanoTime();
-		long limit = this.queue.sessionPolicy().maxPollInterval().toNanos() / 10 * 9 - spentNanos;
-		calls = awaitUntil(partitions, start + Math.min(limit, QUIET_NANOS), false);
+		long limit = patienceNanos() - spentNanos;
+		List<Attempt> calls = awaitUntil(partitions, start + Math.min(limit, QUIET_NANOS), false);
 		if (!calls.isEmpty() && limit > QUIET_NANOS) {
+			long longest = calls.stream().mapToLong(this::nanosToWaitFor).max().orElseThrow();
 			LOGGER
 				.warn("Queue '{}' keeps {} for up to {} more seconds, because the calls for {} have not returned, and their keys must stay in order. "
 						+ "Its consumer fetches nothing meanwhile; the action skip for such a record ends the wait for it. "
 						+ "A shutdown waits no longer than spring.lifecycle.timeout-per-shutdown-phase",
-						this.queue.id(), partitions, Duration.ofNanos(limit - QUIET_NANOS).toSeconds(), namesOf(calls));
-			calls = awaitUntil(partitions, start + limit, true);
-			if (calls.isEmpty()) {
+						this.queue.id(), partitions,
+						Duration.ofNanos(Math.min(limit - QUIET_NANOS, longest)).toSeconds(), namesOf(calls));
+			awaitUntil(partitions, start + limit, true);
+			if (callsOf(partitions).isEmpty()) {
 				LOGGER.info("Queue '{}' gives up {} after waiting {} ms for their calls", this.queue.id(), partitions,
 						TimeUnit.NANOSECONDS.toMillis(this.time.nanoTime() - start));
 			}
 		}
+		calls = callsOf(partitions);
 		if (!calls.isEmpty()) {
 			LOGGER.error(
 					"Queue '{}' gives up {} although the calls for {} still run, because {}. "
 							+ "They may overwrite the work of later records of their keys; give these calls a timeout",
 					this.queue.id(), partitions, namesOf(calls),
 					isSuperseded() ? "the queue was closed or started again"
-							: "the group waits no longer than max.poll.interval.ms");
+							: "the group waits no longer than max.poll.interval.ms, counted from their deadline at the latest");
 		}
 	}
 
-	/** Returns the calls that still run. */
+	/** Returns the calls that are still worth waiting for. */
 	private List<Attempt> awaitUntil(Set<TopicPartition> partitions, long endNanos, boolean isLong) {
-		List<Attempt> calls = callsOf(partitions);
-		while (!calls.isEmpty() && this.time.nanoTime() - endNanos < 0 && !isSuperseded()) {
+		while (true) {
+			List<Attempt> calls = callsOf(partitions).stream().filter((call) -> nanosToWaitFor(call) > 0).toList();
+			if (calls.isEmpty() || this.time.nanoTime() - endNanos >= 0 || isSuperseded()) {
+				return calls;
+			}
 			if (isLong) {
 				this.whileWaiting.run();
 			}
 			this.signal.await(isLong ? SLOW_CHECK_NANOS : Drain.CHECK_NANOS);
-			calls = callsOf(partitions);
 		}
-		return calls;
+	}
+
+	private long nanosToWaitFor(Attempt call) {
+		return Math.min(call.nanosLeft(this.time.nanoTime()), 0) + patienceNanos();
+	}
+
+	private long patienceNanos() {
+		return this.queue.sessionPolicy().maxPollInterval().toNanos() / 10 * 9;
 	}
 
 	private boolean isSuperseded() {

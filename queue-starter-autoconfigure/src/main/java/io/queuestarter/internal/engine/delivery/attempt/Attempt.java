@@ -307,12 +307,13 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	/**
 	 * The calling thread starts the handler for a batch. A timeout of this attempt alone
 	 * does not interrupt the thread.
-	 * @param cancellation runs when the attempt is cancelled
+	 * @param cancellation runs when the attempt is cancelled, and again when its
+	 * postponed interrupt is due
 	 * @param shared the call, or {@code null} if the batch has no other record
 	 */
 	public void enterBatch(Runnable cancellation, @Nullable SharedCall shared) {
 		this.sharedCall = shared;
-		enteredBatch();
+		enteredBatch(cancellation);
 		onCancel(cancellation);
 		this.resultListener.entered(this);
 	}

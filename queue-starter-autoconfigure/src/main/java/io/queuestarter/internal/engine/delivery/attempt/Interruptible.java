@@ -15,7 +15,12 @@ import io.queuestarter.internal.base.clock.TimeSource;
  * threads. The "task" is the call of the handler on a worker thread. Cancelling sets a
  * flag, interrupts the worker and runs an action, which cancels an asynchronous result.
  * The worker of a batch is not interrupted here, because it also runs other records.
- * <em>Thread-safe.</em>
+ * <p>
+ * On a virtual thread, an interrupt closes the socket that the call waits for. The call
+ * then returns, while the server works on. So the interrupt is <em>postponed</em> if the
+ * real end matters: in an ordered queue, where the next record of the key must not
+ * overtake that work, and in a database, where each closed connection leaves a session
+ * behind. <em>Thread-safe.</em>
  */
 /*
  * The interrupt must not hit the next task of the same thread. So worker and canceller
@@ -47,6 +52,9 @@ public abstract class Interruptible {
 	/** Set by the worker; removed by worker or canceller, by compare-and-set. */
 	private volatile @Nullable Object runner;
 
+	/** Volatile; set by the canceller, and cleared with the interrupt. */
+	private volatile boolean isInterruptPostponed;
+
 	private volatile boolean cancelled;
 
 	/**
@@ -54,6 +62,11 @@ public abstract class Interruptible {
 	 * task, or has had its interrupt.
 	 */
 	private volatile @Nullable Thread uninterruptedRunner;
+
+	/**
+	 * Interrupts the batch that contains this task, unless another task still needs it.
+	 */
+	private volatile @Nullable Runnable batchInterrupt;
 
 	/** Set by the worker when the handler has returned. */
 	private volatile boolean left;
@@ -106,8 +119,8 @@ public abstract class Interruptible {
 		return known != null && known.isWaiting;
 	}
 
-	/** Time until the deadline. */
-	long nanosLeft(long nowNanos) {
+	/** Time until the deadline; negative once that has passed. */
+	public long nanosLeft(long nowNanos) {
 		return this.timeoutNanos - elapsedNanos(nowNanos);
 	}
 
@@ -163,7 +176,8 @@ public abstract class Interruptible {
 	}
 
 	/** The calling thread starts the batch that contains this task. */
-	void enteredBatch() {
+	void enteredBatch(Runnable interrupt) {
+		this.batchInterrupt = interrupt;
 		this.uninterruptedRunner = Thread.currentThread();
 	}
 
@@ -207,19 +221,44 @@ public abstract class Interruptible {
 		}
 	}
 
+	/** Whether the next task of its key waits for the end of this one. */
+	public abstract boolean isOrdered();
+
 	/**
-	 * Cancels the task: sets the flag, interrupts the worker and runs the cancellation
-	 * action.
+	 * Cancels the task: sets the flag, interrupts the worker or postpones that, and runs
+	 * the cancellation action.
 	 */
 	public void cancel() {
+		if (!this.cancelled) {
+			Thread running = worker();
+			this.isInterruptPostponed = running != null && running.isVirtual()
+					&& (isOrdered() || DatabaseWaits.isInDriver(running));
+		}
 		this.cancelled = true;
+		if (!this.isInterruptPostponed) {
+			interrupt();
+		}
+		runCancellation();
+	}
+
+	/** Whether the task is cancelled, but its worker has not had its interrupt yet. */
+	public boolean isInterruptPostponed() {
+		return this.isInterruptPostponed;
+	}
+
+	/** Interrupts the worker of a cancelled task, unless that has been done. */
+	public void interrupt() {
+		this.isInterruptPostponed = false;
 		Object thread = this.runner;
 		if (thread instanceof Thread worker && RUNNER.compareAndSet(this, worker, INTERRUPTING)) {
 			this.uninterruptedRunner = worker;
 			worker.interrupt();
 			this.runner = null;
 		}
-		runCancellation();
+		Runnable ofBatch = this.batchInterrupt;
+		if (ofBatch != null) {
+			ofBatch.run();
+		}
 	}
 
 	/** The thread that runs the task, or null if none does. */
