@@ -110,7 +110,7 @@ class TransactionTests {
 	}
 
 	/** What a consumer gets that reads what was committed. */
-	private static List<String> committed(String topic) {
+	static List<String> committed(String topic) {
 		Map<String, Object> settings = Map.of(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, Broker.bootstrap(),
 				ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");
 		TopicPartition partition = new TopicPartition(topic, 0);

@@ -5,8 +5,10 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
+
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils;
 import org.springframework.boot.convert.ApplicationConversionService;
 import org.springframework.core.convert.ConversionService;
 import org.springframework.core.env.Environment;
@@ -18,6 +20,8 @@ import org.springframework.kafka.support.converter.RecordMessageConverter;
 import org.springframework.kafka.transaction.KafkaAwareTransactionManager;
 import org.springframework.messaging.handler.annotation.support.MessageHandlerMethodFactory;
 import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
+import org.springframework.transaction.ReactiveTransactionManager;
+import org.springframework.transaction.TransactionManager;
 import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.QueueConfigurationException;
@@ -91,6 +95,20 @@ public final class ApplicationLookup implements ApplicationBeans.Source {
 
 	public @Nullable RecordMessageConverter converterBean() {
 		return this.messageConverters.getIfUnique();
+	}
+
+	@Override
+	public boolean isReactive(String qualifier) {
+		if (!qualifier.isEmpty()) {
+			return BeanFactoryAnnotationUtils.qualifiedBeansOfType(this.beans, TransactionManager.class, qualifier)
+				.values()
+				.stream()
+				.anyMatch(ReactiveTransactionManager.class::isInstance);
+		}
+		TransactionManager usual = this.beans.getBeanProvider(TransactionManager.class).getIfUnique();
+		// Among several managers, a configurer or a qualifier of the class chooses.
+		return (usual != null) ? usual instanceof ReactiveTransactionManager
+				: this.beans.getBeanNamesForType(ReactiveTransactionManager.class).length > 0;
 	}
 
 	@Override

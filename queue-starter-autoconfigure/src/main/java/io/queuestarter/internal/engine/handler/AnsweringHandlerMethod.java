@@ -7,11 +7,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+
 import org.springframework.kafka.support.KafkaNull;
 import org.springframework.kafka.support.converter.ConversionException;
 import org.springframework.messaging.Message;
@@ -162,7 +164,7 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 			QueueThreads threads) {
 		Runnable ended = watch(call, stage, controls, threads);
 		// Runs on a user thread; call.run() restores its log context afterwards.
-		stage.whenComplete((value, error) -> call.run(() -> {
+		whenHandled(stage, (value, error) -> call.run(() -> {
 			if (error != null) {
 				ended.run();
 				if (!call.sends().handlerFailed(Failures.chain(error))) {
@@ -181,6 +183,14 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 				completed(call, value, ended, threads);
 			}
 		}));
+	}
+
+	/** Unlike {@code whenComplete}, it counts as dealing with a send that is returned. */
+	private static void whenHandled(CompletionStage<?> stage, BiConsumer<Object, @Nullable Throwable> action) {
+		stage.handle((value, error) -> {
+			action.accept(value, error);
+			return true;
+		});
 	}
 
 	/**
@@ -236,7 +246,7 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 	}
 
 	/**
-	 * Blocks until undeclared work has ended, or the timeout interrupts the worker. The
+	 * Blocks until undeclared work has ended, or the worker is interrupted. The
 	 * transaction of an inbox commits when this call returns, so after a later failure,
 	 * the retry would be skipped as a duplicate.
 	 */

@@ -55,13 +55,21 @@ public record AnsweringHandlerMethodFactory(MessageHandlerMethodFactory delegate
 
 	/**
 	 * Whether the return of a method always settles its record, as an inbox requires.
-	 * That is not so for a return type such as {@code Object}, because the value may be a
-	 * future.
 	 * @param method a method that passes {@link #check}
 	 */
 	public static boolean isDoneOnReturn(Method method) {
-		return ResultKind.of(method) == ResultKind.RETURN
-				&& !method.getReturnType().isAssignableFrom(CompletableFuture.class);
+		return !mayReturnWork(method) && !ResultKind.takesAcknowledgment(method);
+	}
+
+	/**
+	 * Whether a method may return unfinished work. That includes a return type such as
+	 * {@code Object}, because the value may be a future.
+	 * @param method a method that passes {@link #check}
+	 */
+	public static boolean mayReturnWork(Method method) {
+		ResultKind kind = ResultKind.of(method);
+		return (kind != ResultKind.RETURN && kind != ResultKind.ACKNOWLEDGMENT)
+				|| method.getReturnType().isAssignableFrom(CompletableFuture.class);
 	}
 
 }

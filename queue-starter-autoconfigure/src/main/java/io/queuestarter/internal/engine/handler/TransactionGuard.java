@@ -26,8 +26,8 @@ import io.queuestarter.internal.engine.handler.pool.CallPermits;
  * cancelled. The record may run again, and a commit would then duplicate the work. The
  * guard also fails attempts whose transaction is rolled back without an exception. It
  * adds itself as a listener to the application's transaction managers, and passes their
- * events on to {@link AfterCommit}, {@link CallSends} and {@link SendTransaction}.
- * <em>Thread-safe.</em>
+ * events on to {@link AfterCommit}, {@link CallSends}, {@link LateSends} and
+ * {@link SendTransaction}. <em>Thread-safe.</em>
  */
 /*
  * Rollback rules are not enough, because an interrupted handler may return normally.
@@ -101,6 +101,9 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 			AfterCommit.begun(transaction);
 			Call call = CURRENT.get();
 			sendsAround(transaction).ifPresent(CallSends::begun);
+			if (call != null) {
+				call.lateSends().begun(transaction);
+			}
 			if (needsRollbackCheck(call, transaction)) {
 				HiddenRollback.watchCurrent();
 			}
@@ -110,6 +113,9 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 	@Override
 	public void beforeCommit(TransactionExecution transaction) {
 		Call call = CURRENT.get();
+		if (call != null) {
+			call.lateSends().beforeCommit(transaction);
+		}
 		// This may wait, so the timeout is checked afterwards.
 		sendsAround(transaction).ifPresent((sends) -> sends.beforeCommit(transaction));
 		if (call != null && call.isCutOff()) {
@@ -145,10 +151,13 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 	}
 
 	private static void ended(TransactionExecution transaction, boolean committed) {
+		Call call = CURRENT.get();
+		if (call != null) {
+			call.lateSends().ended(transaction);
+		}
 		SendTransaction.resumeAfter(transaction);
 		CallSends.current().ifPresent((sends) -> sends.ended(transaction, committed));
 		AfterCommit.ended(transaction, committed);
-		Call call = CURRENT.get();
 		if (call != null) {
 			call.rolledBackName = committed ? null : transaction.getTransactionName();
 			call.transactionEnded(committed);
@@ -195,6 +204,16 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 
 		/** Worker thread only. */
 		private boolean allowsHiddenRollback;
+
+		/** Worker thread only; null until the first transaction. */
+		private @Nullable LateSends lateSends;
+
+		LateSends lateSends() {
+			if (this.lateSends == null) {
+				this.lateSends = new LateSends();
+			}
+			return this.lateSends;
+		}
 
 		/** Whether all its attempts were ended by a timeout or cancellation. */
 		abstract boolean isCutOff();

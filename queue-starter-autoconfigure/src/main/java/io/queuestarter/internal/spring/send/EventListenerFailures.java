@@ -1,6 +1,9 @@
 package io.queuestarter.internal.spring.send;
 
+import java.util.List;
+
 import org.jspecify.annotations.Nullable;
+
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationEvent;
@@ -10,11 +13,12 @@ import org.springframework.transaction.event.TransactionalApplicationListener;
 
 import io.queuestarter.internal.engine.delivery.attempt.CallSends;
 import io.queuestarter.internal.engine.handler.Failures;
+import io.queuestarter.internal.engine.handler.LateSends;
 
 /**
- * Passes the exception of a {@code @TransactionalEventListener} on to the handler call of
- * its thread. After a commit, Spring only logs it. So if the listener has joined a failed
- * send, nobody would deal with that failure. <em>Thread-safe.</em>
+ * Tells the handler call of its thread when a {@code @TransactionalEventListener} runs,
+ * and with which exception it ends. After a commit, Spring only logs that. So nobody
+ * would deal with a failed send of the listener. <em>Thread-safe.</em>
  */
 public record EventListenerFailures(ApplicationContext context)
 		implements
@@ -34,10 +38,15 @@ public record EventListenerFailures(ApplicationContext context)
 	}
 
 	@Override
+	public void preProcessEvent(ApplicationEvent event) {
+		LateSends.listenerStarts();
+	}
+
+	@Override
 	public void postProcessEvent(ApplicationEvent event, @Nullable Throwable failure) {
-		if (failure != null) {
-			CallSends.current().ifPresent((sends) -> sends.callbackThrew(Failures.chain(failure)));
-		}
+		List<Throwable> causes = (failure != null) ? Failures.chain(failure) : List.of();
+		CallSends.current().ifPresent((sends) -> sends.callbackThrew(causes));
+		LateSends.listenerEnded(causes);
 	}
 
 }

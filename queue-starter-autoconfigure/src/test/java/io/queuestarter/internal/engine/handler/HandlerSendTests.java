@@ -76,6 +76,8 @@ class HandlerSendTests {
 	static Stream<Named<Consumer<CompletableFuture<String>>>> unwatched() {
 		return Stream.of(Named.of("nothing", (send) -> {
 		}), Named.of("thenAccept", (send) -> send.thenAccept((stored) -> {
+		})), Named.of("whenComplete", (send) -> send.whenComplete((stored, error) -> {
+		})), Named.of("whenCompleteAsync", (send) -> send.whenCompleteAsync((stored, error) -> {
 		})), Named.of("orTimeout", (send) -> send.orTimeout(1, TimeUnit.MINUTES)));
 	}
 
@@ -88,8 +90,7 @@ class HandlerSendTests {
 	static Stream<Named<Consumer<CompletableFuture<String>>>> watched() {
 		return Stream.of(
 				Named.of("join", (send) -> assertThatExceptionOfType(CompletionException.class).isThrownBy(send::join)),
-				Named.of("whenComplete", (send) -> send.whenComplete((stored, error) -> {
-				})), Named.of("handleAsync", (send) -> send.handleAsync((stored, error) -> "noted")),
+				Named.of("handleAsync", (send) -> send.handleAsync((stored, error) -> "noted")),
 				Named.of("derived", (send) -> send.thenApply(String::trim).exceptionally((error) -> "noted")),
 				Named.of("composed",
 						(send) -> send(stored()).thenCompose((first) -> send).exceptionally(String::valueOf)),

@@ -9,9 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 
 import javax.sql.DataSource;
@@ -24,6 +22,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+
 import org.springframework.aop.ClassFilter;
 import org.springframework.aop.MethodBeforeAdvice;
 import org.springframework.aop.Pointcut;
@@ -57,7 +56,6 @@ import io.queuestarter.QueueContext;
 import io.queuestarter.QueueDeadLetter;
 import io.queuestarter.QueueDeadLetterListener;
 import io.queuestarter.QueueListener;
-import io.queuestarter.internal.engine.delivery.attempt.CallSends;
 import io.queuestarter.test.QueueSimulator;
 import io.queuestarter.testkit.Database;
 
@@ -92,8 +90,7 @@ class OwnTransactionTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "method", "composed", "jakarta", "class", "interface", "future", "logged-send",
-			"other-rule", "retry" })
+	@ValueSource(strings = { "method", "composed", "jakarta", "class", "interface", "other-rule", "retry" })
 	void failedAttemptIsRolledBack(String queue) {
 		assertThat(queues.send(queue, queue).awaitProcessed().attempts()).isEqualTo(2);
 
@@ -233,30 +230,6 @@ class OwnTransactionTests {
 		@QueueListener(id = "other-rule", topics = "other-rule", groupId = "g")
 		void otherRule(String name) throws IOException {
 			debitAndConnect(name);
-		}
-
-		@Transactional
-		@QueueListener(id = "future", topics = "future", groupId = "g")
-		CompletableFuture<String> future(String name) {
-			return debit(name) ? CompletableFuture.failedFuture(new ConnectException("refused"))
-					: CompletableFuture.completedFuture(name);
-		}
-
-		/** The stage for failures passes the failure on to the queue. */
-		@Transactional
-		@QueueListener(id = "logged-send", topics = "logged-send", groupId = "g")
-		CompletableFuture<String> loggedSend(String name) {
-			CompletableFuture<String> answer = new CompletableFuture<>();
-			CompletableFuture<String> result = CallSends.track("The send", () -> answer)
-				.whenComplete((stored, error) -> {
-				});
-			if (debit(name)) {
-				answer.orTimeout(50, TimeUnit.MILLISECONDS);
-			}
-			else {
-				answer.complete("stored");
-			}
-			return result;
 		}
 
 		@Transactional

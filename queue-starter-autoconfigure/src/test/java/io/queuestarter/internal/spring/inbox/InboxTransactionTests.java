@@ -1,7 +1,6 @@
 package io.queuestarter.internal.spring.inbox;
 
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -11,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -58,12 +58,11 @@ class InboxTransactionTests {
 		}
 	}
 
-	@ParameterizedTest
-	@ValueSource(classes = { Payments.class, Futures.class })
-	void handlerThatRollsItsOwnTransactionBackHasFailed(Class<?> handler) {
+	@Test
+	void handlerThatRollsItsOwnTransactionBackHasFailed() {
 		send("rolls back", 1);
 		send("catches at a savepoint", 3);
-		try (QueueApp app = app(handler).with("inbox", "none").start()) {
+		try (QueueApp app = app(Payments.class).with("inbox", "none").start()) {
 			awaitCommitted(4);
 
 			assertThat(app.bean(Account.class).balance()).isEqualTo(3);
@@ -238,23 +237,6 @@ class InboxTransactionTests {
 		@QueueListener(topics = "${topic}", groupId = "${topic}", inbox = "${inbox}", batchSize = "2")
 		void pay(List<String> kinds) {
 			kinds.forEach(this.payments::pay);
-		}
-
-	}
-
-	static class Futures {
-
-		private final Payments payments;
-
-		Futures(Account account) {
-			this.payments = new Payments(account);
-		}
-
-		@Transactional
-		@QueueListener(topics = "${topic}", groupId = "${topic}")
-		CompletableFuture<String> pay(String kind) {
-			this.payments.pay(kind);
-			return CompletableFuture.completedFuture(kind);
 		}
 
 	}

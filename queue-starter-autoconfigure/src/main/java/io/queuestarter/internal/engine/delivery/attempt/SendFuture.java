@@ -6,15 +6,14 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
  * The result of a handler's send, or a stage that is derived from it. It notes whether
  * the handler would learn of a failure: by waiting for this future, or through a stage
- * that gets exceptions. A derived stage passes that on to the futures whose failures it
- * receives. <em>Thread-safe.</em>
+ * that replaces an exception by a result. A derived stage passes that on to the futures
+ * whose failures it receives. <em>Thread-safe.</em>
  *
  * @param <T> the value
  */
@@ -95,26 +94,6 @@ final class SendFuture<T> extends CompletableFuture<T> {
 		finally {
 			this.joined.complete(true);
 		}
-	}
-
-	@Override
-	public CompletableFuture<T> whenComplete(BiConsumer<? super T, ? super Throwable> action) {
-		// The JDK's orTimeout and completeOnTimeout call this to cancel their timer.
-		if (action.getClass().getNestHost() != CompletableFuture.class) {
-			watch();
-		}
-		return super.whenComplete(action);
-	}
-
-	@Override
-	public CompletableFuture<T> whenCompleteAsync(BiConsumer<? super T, ? super Throwable> action) {
-		return whenCompleteAsync(action, defaultExecutor());
-	}
-
-	@Override
-	public CompletableFuture<T> whenCompleteAsync(BiConsumer<? super T, ? super Throwable> action, Executor executor) {
-		watch();
-		return super.whenCompleteAsync(action, executor);
 	}
 
 	@Override

@@ -5,11 +5,13 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Set;
 
 import org.jspecify.annotations.Nullable;
+
 import org.springframework.jdbc.datasource.ConnectionHandle;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.ConnectionProxy;
@@ -123,8 +125,13 @@ public final class DeadlockWatch implements ConnectionHandle {
 			if (arguments == null && method.getName().equals("rollback")) {
 				this.isRolledBack = false;
 			}
-			return (result != null && Statement.class.isAssignableFrom(method.getReturnType()))
-					? proxyOf(result, method.getReturnType()) : result;
+			Class<?> type = method.getReturnType();
+			if (result != null && type == Connection.class) {
+				return (this.proxy != null) ? this.proxy : result;
+			}
+			// A result that is streamed reports the deadlock only while it is read.
+			return (result != null && (Statement.class.isAssignableFrom(type) || type == ResultSet.class))
+					? proxyOf(result, type) : result;
 		}
 		catch (InvocationTargetException ex) {
 			if (ex.getTargetException() instanceof SQLException failure) {

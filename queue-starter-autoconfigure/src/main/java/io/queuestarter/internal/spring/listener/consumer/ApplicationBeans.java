@@ -56,6 +56,12 @@ public record ApplicationBeans(ConsumerFactory<?, ?> consumers, boolean isOwnFac
 		/** The application's own converters, which Spring Kafka applies to payloads. */
 		ConversionService converters();
 
+		/**
+		 * Whether {@code @Transactional} may get a reactive transaction manager.
+		 * @param qualifier the one that it names, or empty
+		 */
+		boolean isReactive(String qualifier);
+
 	}
 
 }

@@ -113,7 +113,8 @@ public final class QueueBuilder {
 		Queue queue = this.queues
 			.prepare(new Queue(queueSettings, group, checks.subscription(), overrides, this.runtime));
 		try {
-			definition.methods().forEach((method) -> MethodChecks.check(method, queueSettings));
+			definition.methods()
+				.forEach((method) -> MethodChecks.check(method, queueSettings, this.application::isReactive));
 			checks.checkPriorities(queueSettings);
 			checks.checkDeadLetterTopics(queueSettings, queue.topics().subscription());
 			checks.checkSideTopics(queueSettings, queue.topics().subscription());
@@ -278,7 +279,7 @@ public final class QueueBuilder {
 							+ ((lanes.size() == 1) ? " and set lanes.header." : ".")
 							+ Spelling.suggestion(handler.lane(), lanes));
 		}
-		MethodChecks.check(handler.method(), queue.settings());
+		MethodChecks.check(handler.method(), queue.settings(), this.application::isReactive);
 		if (handler.takesBatch() != (queue.settings().properties().batch() != null)) {
 			throw new QueueConfigurationException(
 					handler.methodName() + " and the method of queue '" + handler.queue()

@@ -5,11 +5,15 @@ import java.lang.reflect.Parameter;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+
+import org.springframework.core.KotlinDetector;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
@@ -42,6 +46,9 @@ public final class MethodChecks {
 
 	private static final Set<Integer> JOINING_PROPAGATIONS = Set.of(TransactionDefinition.PROPAGATION_REQUIRED,
 			TransactionDefinition.PROPAGATION_SUPPORTS, TransactionDefinition.PROPAGATION_MANDATORY);
+
+	private static final Set<Integer> WITHOUT_TRANSACTION = Set.of(TransactionDefinition.PROPAGATION_SUPPORTS,
+			TransactionDefinition.PROPAGATION_NOT_SUPPORTED, TransactionDefinition.PROPAGATION_NEVER);
 
 	private MethodChecks() {
 	}
@@ -162,11 +169,34 @@ public final class MethodChecks {
 		return element == ConsumerRecord.class || element == Message.class;
 	}
 
-	/** Checks a method against the settings of its queue. */
-	public static void check(Method method, QueueSettings settings) {
+	/**
+	 * Checks a method against the settings of its queue.
+	 * @param isReactive whether the transaction manager with a qualifier is reactive
+	 */
+	public static void check(Method method, QueueSettings settings, Predicate<String> isReactive) {
 		checkInbox(settings, method);
 		if (settings.adopted() == null) {
+			checkTransaction(method, isReactive);
 			MethodWarnings.reportAsync(method, settings);
+		}
+	}
+
+	/**
+	 * Rejects a method whose transaction would commit before its result is known. Each
+	 * retry of a failed result would repeat the committed work. With {@code @Async}, the
+	 * result is only the wrapper of a finished call.
+	 */
+	private static void checkTransaction(Method method, Predicate<String> isReactive) {
+		TransactionAttribute transaction = QueueDefinition.transactionOf(method);
+		if (transaction != null && AnsweringHandlerMethodFactory.mayReturnWork(method) && !isAsync(method)
+				&& !transaction.isReadOnly() && !WITHOUT_TRANSACTION.contains(transaction.getPropagationBehavior())
+				&& !isReactive.test(Objects.toString(transaction.getQualifier(), ""))) {
+			throw new QueueConfigurationException("Queue method " + QueueDefinition.nameOf(method)
+					+ " has @Transactional, but "
+					+ (KotlinDetector.isSuspendingFunction(method) ? "is a suspend function"
+							: "returns " + method.getReturnType().getSimpleName())
+					+ ". Its transaction would commit before the result is known, so each retry would repeat the committed work.",
+					"Wait for the result in the method, and return void. Or remove @Transactional, and use a TransactionTemplate once the result is there.");
 		}
 	}
 
