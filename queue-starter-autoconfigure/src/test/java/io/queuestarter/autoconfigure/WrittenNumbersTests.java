@@ -77,6 +77,42 @@ class WrittenNumbersTests {
 			.withMessageContainingAll(QUEUE + key, "is " + value, "4:", cause);
 	}
 
+	/** In braces, the comma ends the value, and the rest is a key without a value. */
+	@ParameterizedTest
+	@CsvSource(delimiter = '|', textBlock = """
+			dispatch.rate   | {records: 1,500}         | 500
+			dispatch.rate   | {records: 1,5}           | 5
+			dispatch        | {max-in-flight: 1,000}   | 0
+			priority.topics | {trips: 1,500}           | 500
+			lanes.named     | {test: {max-in-flight: 1,500}} | 500
+			""")
+	void restOfANumberInBracesIsRefused(String key, String value, String rest) {
+		assertThatExceptionOfType(QueueConfigurationException.class).isThrownBy(() -> yaml(key, value))
+			.withMessageContainingAll(rest, "comma");
+	}
+
+	@ParameterizedTest
+	@CsvSource(delimiter = '|', textBlock = """
+			dispatch.rate | {records: 1,000/h}   | no such setting
+			dispatch.rate | {records: 1,500.5}   | comma
+			buffer        | {max-size: 1,5MB}    | no such setting
+			ordering      | [key]                | is no list
+			dispatch      | [{max-in-flight: 5}] | is no list
+			""")
+	void otherKeysThatYamlMakesUpAreRefused(String key, String value, String cause) {
+		assertThatExceptionOfType(QueueConfigurationException.class).isThrownBy(() -> yaml(key, value))
+			.withMessageContaining(cause);
+	}
+
+	@Test
+	void restOfANumberInBracesFailsTheStart() {
+		this.runner
+			.withInitializer((context) -> context.getEnvironment()
+				.getPropertySources()
+				.addLast(WrongKeysTests.yaml("kafka-queue.defaults.dispatch.rate: {records: 1,500}")))
+			.run((context) -> assertThat(context).getFailure().hasStackTraceContaining("comma"));
+	}
+
 	@ParameterizedTest
 	@CsvSource({ "1500, 1500", "1_500, 1500", "1 500, 1500", "2.0, 2", "1500.00 # a comment, 1500", "1e3, 1000",
 			"1.5e+03, 1500", "07, 7", "'\"010\"', 10", "&rate 2.0, 2" })

@@ -123,9 +123,23 @@ class TypeHeaderTests {
 			# The alias of the application's own producer.
 			class-only    | sent    | Refund         |
 			any-record    | sent    | Refund         |
-			# Unknown and untrusted names, maps and trees say nothing.
-			trip          | com.sender.Journey | Trip           |
-			trip          | org.apache.kafka.common.TopicPartition | Trip           |
+			# An unknown or untrusted name must be that of the parameter.
+			trip          | com.sender.Refund | refused        |
+			trip          | refund  | refused        |
+			trip-record   | com.sender.Refund | refused        |
+			trip-batch    | com.sender.Refund | refused        |
+			trip-optional | com.sender.Refund | refused        |
+			trip          | org.apache.kafka.common.TopicPartition | refused        |
+			trip          | [Lcom.sender.Trip; | refused        |
+			trip          | com.sender.Trip | Trip           |
+			trip          | com.sender.Events$Trip | Trip           |
+			trip          | trip    | Trip           |
+			map           | com.sender.Refund | LinkedHashMap  |
+			text          | com.sender.Refund | String         |
+			ignoring      | com.sender.Refund | Trip           |
+			# Maps and trees say nothing.
+			trip          | java.util.concurrent.ConcurrentHashMap | Trip           |
+			trip          | tools.jackson.databind.node.ObjectNode | Trip           |
 			trip          | java.util.HashMap | Trip           |
 			trip          | [Ljava.lang. | Trip           |
 			trip          |         | Trip           |
@@ -180,6 +194,14 @@ class TypeHeaderTests {
 	}
 
 	@Test
+	void refusalOfAnUnknownTypeNamesBothSettings() {
+		assertThat(QUEUES.send(record("watched", "com.sender.Refund", JSON)).awaitDeadLettered().exceptionMessage())
+			.contains("spring.json.type.mapping", "com.sender.Refund:" + OWN + "Trip",
+					"spring.json.use.type.headers=false");
+		assertThat(RECEIVED).containsExactly("letter of null");
+	}
+
+	@Test
 	void laneHandlerUsesTheMappingOfItsQueue() {
 		ProducerRecord<byte[], byte[]> record = record("laned", "laned", JSON);
 		record.headers().add("lane", Broker.bytes("test"));
@@ -218,12 +240,16 @@ class TypeHeaderTests {
 	void aliasOfAPolymorphicSupertypeLeavesTheClassToTheJson() {
 		QUEUES.send(record("card", "payment", "{\"kind\":\"card\"}"));
 
-		assertThat(RECEIVED).singleElement().isInstanceOf(Card.class);
+		QUEUES.send(record("card", "com.sender.Unknown", "{\"kind\":\"card\"}"));
+
+		assertThat(RECEIVED).hasSize(2).hasOnlyElementsOfType(Card.class);
 	}
 
 	@Test
 	void numberIsNoDate() {
 		QUEUES.send("instant", "\"1798761600000\"").awaitDeadLettered();
+		QUEUES.send("instant", "20270104093000").awaitDeadLettered();
+		QUEUES.send("day", "04/01/27").awaitDeadLettered();
 		QUEUES.send("day", "20261224").awaitDeadLettered();
 		QUEUES.send("day", "[2026,12,24]").awaitProcessed();
 

@@ -9,6 +9,7 @@ import java.time.Instant;
 import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Date;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +25,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+
 import org.springframework.core.convert.converter.Converter;
+import org.springframework.format.annotation.DateTimeFormat;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.support.KafkaHeaders;
 import org.springframework.kafka.support.converter.MessagingMessageConverter;
@@ -83,6 +86,12 @@ class TypedHeaderTests {
 			enum     | OPEN                 | OPEN
 			enum     | "OPEN"               | OPEN
 			instant  | 2026-11-30T08:00:00Z | 2026-11-30T08:00:00Z
+			instant  | 2026-11-30T09:00:00.000001+01:00 | 2026-11-30T08:00:00.000001Z
+			instant  | Mon, 30 Nov 2026 08:00:00 GMT | 2026-11-30T08:00:00Z
+			instant  | 1796025600           | 2026-11-30T08:00:00Z
+			moment   | 2026-11-30T08:00:00Z | 2026-11-30T08:00:00Z
+			formatted | 04/01/27            | 2027-01-04
+			int      | 0x1F                 | 31
 			date     | 2026-11-30           | 2026-11-30
 			duration | PT2M                 | PT2M
 			list     | 1,22                 | [1, 22]
@@ -126,6 +135,21 @@ class TypedHeaderTests {
 			enum     | secret
 			enum     | 1
 			instant  | secret
+			instant  | 20270104093000
+			instant  | 20270104
+			instant  | 202701040930
+			instant  | -1000
+			instant  | 04/01/27
+			moment   | 20270104093000
+			moment   | 04/01/27
+			moment   | 2027-01-04 09:30:00
+			date     | 04/01/27
+			date     | 4/1/27
+			int      | null
+			int      | None
+			int      | true
+			long     | null
+			double   | 12d
 			optional | secret
 			customer | secret
 			""")
@@ -295,12 +319,14 @@ class TypedHeaderTests {
 				@Header(required = false) Duration duration, @Header(required = false) List<Integer> list,
 				@Header Optional<Integer> optional, @Header(required = false) String string,
 				@Header(required = false) byte[] bytes, @Header(required = false) Customer customer,
-				@Header(required = false) Token token,
+				@Header(required = false) Token token, @Header(required = false) Date moment,
+				@Header(required = false) @DateTimeFormat(pattern = "dd/MM/yy") LocalDate formatted,
 				@Header(name = KafkaHeaders.DLT_ORIGINAL_PARTITION, required = false) Integer partition) {
 			Arrays
 				.asList(integer, large, small, tiny, precise, rough, decimal, flag, letter, uuid, state, instant, date,
 						duration, list, optional.isPresent() ? optional : null, string,
-						(bytes != null) ? new String(bytes, StandardCharsets.UTF_8) : null, customer, token, partition)
+						(bytes != null) ? new String(bytes, StandardCharsets.UTF_8) : null, customer, token, partition,
+						formatted, (moment != null) ? moment.toInstant() : null)
 				.stream()
 				.filter((value) -> value != null)
 				.forEach((value) -> this.got.add(value.toString()));

@@ -1,10 +1,14 @@
 package io.queuestarter.internal.autoconfigure.settings;
 
 import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 import org.jspecify.annotations.Nullable;
+
 import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.bind.AbstractBindHandler;
 import org.springframework.boot.context.properties.bind.BindContext;
@@ -14,7 +18,9 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
+import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
 import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
+import org.springframework.boot.context.properties.source.UnboundElementsSourceFilter;
 import org.springframework.core.convert.ConverterNotFoundException;
 import org.springframework.util.unit.DataSize;
 
@@ -30,6 +36,7 @@ import io.queuestarter.setting.QueueProperties;
  * <li>It checks all {@link WrittenNumbers}, and their units.</li>
  * <li>It accepts units such as {@code 5 min}, {@code 10mb} and {@code 1MB/s}.</li>
  * <li>It explains a value that stands in the place of a group of settings.</li>
+ * <li>It refuses a list in the place of anything else.</li>
  * <li>It accepts {@code dlq: name} for {@code dlq.topic: name}.</li>
  * <li>It removes quotes around a list and its elements.</li>
  * <li>It takes an empty value, such as that of <code>${TIMEOUT:}</code>, for an unset
@@ -37,6 +44,9 @@ import io.queuestarter.setting.QueueProperties;
  * </ul>
  */
 public final class LenientValueBinding implements ConfigurationPropertiesBindHandlerAdvisor {
+
+	/** Environment variables have a check of their own. */
+	private static final UnboundElementsSourceFilter FROM_FILES = new UnboundElementsSourceFilter();
 
 	/** Parses a text that Spring Boot has refused. Returns null if that fails, too. */
 	private static @Nullable Object parseLeniently(ConfigurationPropertyName name, String text, Class<?> type) {
@@ -70,10 +80,55 @@ public final class LenientValueBinding implements ConfigurationPropertiesBindHan
 		}
 	}
 
+	/**
+	 * Refuses keys with an index below a setting that is no list, which Spring Boot would
+	 * ignore. YAML makes one of a list, and of the 500 in <code>{records: 1,500}</code>.
+	 * @param types the types of the settings that were bound
+	 */
+	private static void refuseStrayIndexes(Map<ConfigurationPropertyName, Class<?>> types, BindContext context) {
+		for (ConfigurationPropertySource source : context.getSources()) {
+			if (source instanceof IterableConfigurationPropertySource keys && FROM_FILES.apply(source)) {
+				keys.stream()
+					.filter(VariableNames.ROOT::isAncestorOf)
+					.map(keys::getConfigurationProperty)
+					.filter(Objects::nonNull)
+					.forEach((property) -> refuseStrayIndex(property, types));
+			}
+		}
+	}
+
+	private static void refuseStrayIndex(ConfigurationProperty property,
+			Map<ConfigurationPropertyName, Class<?>> types) {
+		ConfigurationPropertyName name = property.getName();
+		boolean isEmpty = property.getValue().toString().isEmpty();
+		for (int index = 1; index < name.getNumberOfElements(); index++) {
+			boolean isIndex = name.isNumericIndex(index) || (isEmpty && name.chop(index + 1).isLastElementIndexed()
+					&& Character.isDigit(name.getElement(index, ConfigurationPropertyName.Form.ORIGINAL).charAt(0)));
+			Class<?> type = isIndex ? types.get(name.chop(index)) : null;
+			if (type != null && !Collection.class.isAssignableFrom(type) && (type != Map.class || isEmpty)) {
+				throw new QueueConfigurationException(
+						name + " is set to '" + property.getValue() + "' (" + property.getOrigin() + "), but "
+								+ name.chop(index) + " is no list.",
+						isEmpty ? "Within braces, a comma ends a value, so write a number such as 1500 without one."
+								: "Write it without brackets or a leading dash.");
+			}
+		}
+	}
+
 	@Override
 	public BindHandler apply(BindHandler handler) {
 		WrittenNumbers numbers = new WrittenNumbers();
+		Map<ConfigurationPropertyName, Class<?>> types = new HashMap<>();
 		return new AbstractBindHandler(handler) {
+
+			@Override
+			public <T> @Nullable Bindable<T> onStart(ConfigurationPropertyName name, Bindable<T> target,
+					BindContext context) {
+				if (VariableNames.ROOT.isAncestorOf(name)) {
+					types.put(name, target.getType().toClass());
+				}
+				return super.onStart(name, target, context);
+			}
 
 			@Override
 			public @Nullable Object onSuccess(ConfigurationPropertyName name, Bindable<?> target, BindContext context,
@@ -126,6 +181,9 @@ public final class LenientValueBinding implements ConfigurationPropertiesBindHan
 			@Override
 			public void onFinish(ConfigurationPropertyName name, Bindable<?> target, BindContext context,
 					@Nullable Object result) throws Exception {
+				if (context.getDepth() == 0 && !types.isEmpty()) {
+					refuseStrayIndexes(types, context);
+				}
 				if (result == null && ourProperty(name, context) != null) {
 					// Mark a key with an empty value as bound, or Spring Boot would
 					// report it as unknown.

@@ -20,9 +20,6 @@ import io.queuestarter.internal.base.names.TimeParser;
  */
 final class RetryAfter {
 
-	/** Longer numbers could overflow, and mean more than any queue waits. */
-	private static final int MAX_DIGITS = 9;
-
 	/**
 	 * The preferred format, that of RFC 850 and that of C's {@code asctime}. Spring's
 	 * {@code HttpHeaders} reads them, too, but an application need not have Spring Web.
@@ -40,9 +37,9 @@ final class RetryAfter {
 
 	/** Returns the delay, or null if the text is neither seconds nor a date. */
 	static @Nullable Duration of(String text, Instant now) {
-		if (text.matches("[0-9]+")) {
-			String digits = text.replaceFirst("^0+(?=.)", "");
-			return Duration.ofSeconds((digits.length() <= MAX_DIGITS) ? Long.parseLong(digits) : Integer.MAX_VALUE);
+		// Some services add a fraction.
+		if (text.matches("[0-9]+(\\.[0-9]*)?")) {
+			return Duration.ofMillis((long) Math.ceil(Math.min(Double.parseDouble(text), Integer.MAX_VALUE) * 1000));
 		}
 		try {
 			Instant end = dateOf(text);

@@ -1,9 +1,11 @@
 package io.queuestarter.internal.engine.handler.decode;
 
+import java.time.DateTimeException;
 import java.util.Objects;
 import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
+
 import org.springframework.core.convert.ConversionFailedException;
 import org.springframework.core.convert.ConversionService;
 import org.springframework.core.convert.ConverterNotFoundException;
@@ -39,10 +41,13 @@ public record ElementConverter(Supplier<ConversionService> converters) {
 		boolean isOwn = own.canConvert(value.getClass(), type);
 		Object source = (!isOwn && value instanceof byte[] bytes) ? textOf(bytes) : value;
 		try {
+			if (!isOwn && WrittenTimes.isTime(type) && !((String) source).isBlank()) {
+				return WrittenTimes.parse(((String) source).strip(), type);
+			}
 			return Objects.<Object>requireNonNullElse((isOwn ? own : STANDARD).convert(source, type),
 					KafkaNull.INSTANCE);
 		}
-		catch (ConversionFailedException | ConverterNotFoundException ex) {
+		catch (ConversionFailedException | ConverterNotFoundException | DateTimeException ex) {
 			throw new ConversionException("The value does not fit " + type.getTypeName(), ex);
 		}
 	}

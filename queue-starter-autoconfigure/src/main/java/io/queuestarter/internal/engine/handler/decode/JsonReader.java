@@ -15,14 +15,13 @@ import org.springframework.kafka.support.converter.ConversionException;
  * class also describes failures for the user. <em>Thread-safe.</em>
  *
  * @param json the application's mapper
- * @param topic where the JSON comes from
  */
-record JsonReader(JsonPayloads json, String topic) {
+record JsonReader(JsonPayloads json) {
 
 	static final String NOT_UTF8 = "The value is not valid UTF-8. Send JSON in UTF-8, or set the consumer property value.deserializer.encoding, such as to ISO-8859-1";
 
 	@Nullable Object read(byte[] sent, Type type) throws Exception {
-		byte[] bytes = this.json.fieldNames().correct(this.topic, "value", sent, type, false);
+		byte[] bytes = this.json.fieldNames().correct("value", sent, type, false);
 		try {
 			return this.json.readStrictly(bytes, type);
 		}
@@ -60,9 +59,7 @@ record JsonReader(JsonPayloads json, String topic) {
 		StringBuilder path = new StringBuilder();
 		field.forEach((step) -> path
 			.append((step instanceof Integer) ? "[" + step + "]" : (path.isEmpty() ? "" : ".") + step));
-		String hint = this.json.fieldNames().envelopeIn(text.getBytes(StandardCharsets.UTF_8), type);
-		return "The value does not fit " + type.getTypeName() + (field.isEmpty() ? "" : " at field '" + path + "'")
-				+ ((hint != null) ? ". " + hint : "");
+		return "The value does not fit " + type.getTypeName() + (field.isEmpty() ? "" : " at field '" + path + "'");
 	}
 
 }

@@ -36,8 +36,9 @@ record SimpleValues(JsonReader reader, Supplier<ConversionService> converters) {
 	Object read(Object value, Class<?> type, boolean isSentType) {
 		Object read = fromJson(value, type, isSentType);
 		// If the header has chosen the type, the parameter may accept text, and Spring
-		// would pass it on.
-		return isSentType ? new ElementConverter(this.converters).convert(read, type) : read;
+		// would pass it on. It would also guess the format of a time.
+		return (isSentType || WrittenTimes.isTime(type)) ? new ElementConverter(this.converters).convert(read, type)
+				: read;
 	}
 
 	private Object fromJson(Object value, Class<?> type, boolean isSentType) {

@@ -92,7 +92,7 @@ final class SpringJson {
 			return json;
 		}
 		// The application's function may look for a field under the sender's name.
-		byte[] corrected = namesOf(deserializer).correct(topic, part, json, type, function != null);
+		byte[] corrected = namesOf(deserializer).correct(part, json, type, function != null);
 		if (function != null && corrected != json
 				&& !type.equals(typeFor(deserializer, function, topic, headers, corrected))) {
 			throw new ConversionException("The " + part + " does not fit its type: with the exact names of its fields, "
@@ -132,7 +132,7 @@ final class SpringJson {
 		catch (RuntimeException ex) {
 			type = unknown(ex);
 		}
-		return (type != null) ? namesOf(converter).correct(record.topic(), "value", json, type, false) : json;
+		return (type != null) ? namesOf(converter).correct("value", json, type, false) : json;
 	}
 
 	/** Spring's class meets the same failure next, and reports it in its own way. */

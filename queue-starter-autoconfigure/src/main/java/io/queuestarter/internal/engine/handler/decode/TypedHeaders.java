@@ -5,9 +5,7 @@ import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
-import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Date;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -17,6 +15,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
+
 import org.springframework.beans.PropertyAccessorFactory;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.core.MethodParameter;
@@ -34,7 +33,6 @@ import org.springframework.messaging.handler.annotation.support.HeaderMethodArgu
 import org.springframework.messaging.handler.invocation.HandlerMethodArgumentResolverComposite;
 import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
 
-import io.queuestarter.internal.base.names.TimeParser;
 import io.queuestarter.internal.base.names.Utf8;
 import io.queuestarter.internal.base.reflect.PrivateField;
 
@@ -58,14 +56,18 @@ public final class TypedHeaders extends HeaderMethodArgumentResolver {
 	private static final Pattern NUMBER = Pattern
 		.compile("[\\s\"]*+[+-]?(0[xX]\\p{XDigit}++|\\.?\\d[\\d.,]*+([eE][+-]?\\d++)?)[\\s\"]*+");
 
-	private static final Pattern NOT_ONE_NUMBER = Pattern.compile("\\S\\s++\\S");
+	private static final Pattern NOT_ONE_NUMBER = Pattern.compile("\\S\\s++\\S|^[^xX#]*+(?<=[dDfF])$");
 
 	/** Not that of 1.000, which some languages write for a thousand. */
 	private static final Pattern ZERO_FRACTION = Pattern.compile("(?<=\\d)\\.00?$");
 
 	private static final Pattern CONTROL = Pattern.compile("\\p{Cntrl}");
 
-	private static final Pattern SINCE_1970 = Pattern.compile("[1-9]\\d{9}(\\d{3}){0,3}(\\.\\d+)?");
+	/**
+	 * What other languages write for a missing or wrong value, in as many bytes as an
+	 * int.
+	 */
+	private static final Pattern WORD = Pattern.compile("(?i)null|none|true");
 
 	private final ConversionService spring;
 
@@ -108,7 +110,8 @@ public final class TypedHeaders extends HeaderMethodArgumentResolver {
 	protected @Nullable Object resolveArgumentInternal(MethodParameter parameter, Message<?> message, String name)
 			throws Exception {
 		Object value = super.resolveArgumentInternal(parameter, message, name);
-		if (name.startsWith(KafkaHeaders.PREFIX)) {
+		if (name.startsWith(KafkaHeaders.PREFIX)
+				&& !(value instanceof String && WrittenTimes.isTime(parameter.getNestedParameterType()))) {
 			return value;
 		}
 		Class<?> type = parameter.getNestedParameterType();
@@ -181,7 +184,7 @@ public final class TypedHeaders extends HeaderMethodArgumentResolver {
 		if (value instanceof Number number && isNumber(type)) {
 			return fromText(isWhole(type) ? asDigits(number) : number.toString(), target, false);
 		}
-		boolean isSince1970 = value instanceof Long && isMoment(target);
+		boolean isSince1970 = value instanceof Long && isPlainTime(target);
 		return (type != byte[].class && !isSince1970 && this.spring.canConvert(TypeDescriptor.forObject(value), target))
 				? bySpring(value, target) : fromText(value.toString(), target, false);
 	}
@@ -204,16 +207,16 @@ public final class TypedHeaders extends HeaderMethodArgumentResolver {
 		}
 		Integer width = WIDTHS.get(type);
 		// If Spring can convert one byte to the type, it takes the array for a list.
-		boolean isBinary = (width != null) ? (bytes.length == width && !isWrittenNumber(bytes))
+		boolean isBinary = (width != null) ? (bytes.length == width && !isText(bytes))
 				: (this.spring.canConvert(byte[].class, type)
 						&& !this.spring.canConvert(TypeDescriptor.valueOf(Byte.class), target));
 		return isBinary ? bySpring(bytes, target) : fromText(textOf(bytes), target, false);
 	}
 
-	private static boolean isWrittenNumber(byte[] bytes) {
-		return ((bytes.length < Integer.BYTES) ? DIGITS : NUMBER)
-			.matcher(new String(bytes, StandardCharsets.ISO_8859_1))
-			.matches();
+	private static boolean isText(byte[] bytes) {
+		String text = new String(bytes, StandardCharsets.ISO_8859_1);
+		return ((bytes.length < Integer.BYTES) ? DIGITS : NUMBER).matcher(text).matches()
+				|| WORD.matcher(text).matches();
 	}
 
 	private static String textOf(byte[] bytes) {
@@ -247,18 +250,15 @@ public final class TypedHeaders extends HeaderMethodArgumentResolver {
 		if (CONTROL.matcher(text).find() && (isNumber(type) || text.trim().isEmpty())) {
 			throw new IllegalArgumentException("No text");
 		}
-		Object moment = isMoment(target) ? since1970(text, type) : null;
-		if (moment != null) {
-			return moment;
-		}
 		// Spring would split a JSON array at its commas, and keep the brackets.
 		if (json.startsWith("[") && (target.isCollection() || target.isArray())) {
 			return fromJson(json, target);
 		}
 		try {
-			return isNumber(type) ? toNumber(text, target) : bySpring(text, target);
+			return isNumber(type) ? toNumber(text, target)
+					: isPlainTime(target) ? WrittenTimes.parse(text, type) : bySpring(text, target);
 		}
-		catch (ConversionFailedException | ConverterNotFoundException ex) {
+		catch (ConversionFailedException | ConverterNotFoundException | DateTimeException ex) {
 			// Jackson would take 1 for the second constant of an enum.
 			if (isNumber(type) || (!isJson && NUMBER.matcher(text).matches())) {
 				throw ex;
@@ -267,21 +267,9 @@ public final class TypedHeaders extends HeaderMethodArgumentResolver {
 		}
 	}
 
-	private static boolean isMoment(TypeDescriptor target) {
-		return (target.getType() == Instant.class || target.getType() == Date.class)
-				&& !target.hasAnnotation(DateTimeFormat.class);
-	}
-
-	/**
-	 * Spring would read seconds or microseconds as milliseconds. Returns null if the text
-	 * is no number whose digits give its unit.
-	 */
-	private static @Nullable Object since1970(String text, Class<?> type) {
-		if (!SINCE_1970.matcher(text).matches()) {
-			return null;
-		}
-		Instant moment = Instant.ofEpochMilli(TimeParser.toMillis(text));
-		return (type == Date.class) ? Date.from(moment) : moment;
+	/** Whether Spring's formats for times must not apply. */
+	private static boolean isPlainTime(TypeDescriptor target) {
+		return WrittenTimes.isTime(target.getType()) && !target.hasAnnotation(DateTimeFormat.class);
 	}
 
 	private String unquote(String text) {
@@ -302,9 +290,9 @@ public final class TypedHeaders extends HeaderMethodArgumentResolver {
 
 	/** As in a payload, a whole number may be written as 25.0. */
 	private @Nullable Object toNumber(String text, TypeDescriptor target) {
-		// Spring removes all white space from a number, and would read "1 2" as 12.
+		// Spring would read "1 2" as 12, and "12d" as 12.0.
 		if (NOT_ONE_NUMBER.matcher(text).find()) {
-			throw new IllegalArgumentException("Several numbers");
+			throw new IllegalArgumentException("Not one number");
 		}
 		Object number = bySpring(isWhole(target.getObjectType()) ? ZERO_FRACTION.matcher(text).replaceFirst("") : text,
 				target);
@@ -322,7 +310,7 @@ public final class TypedHeaders extends HeaderMethodArgumentResolver {
 	private Object fromJson(String text, TypeDescriptor target) {
 		Object value;
 		try {
-			value = (this.json != null) ? new JsonReader(this.json, "").read(text.getBytes(StandardCharsets.UTF_8),
+			value = (this.json != null) ? new JsonReader(this.json).read(text.getBytes(StandardCharsets.UTF_8),
 					target.getResolvableType().getType()) : null;
 		}
 		catch (Exception ex) {

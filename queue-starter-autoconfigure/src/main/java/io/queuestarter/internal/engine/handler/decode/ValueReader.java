@@ -49,8 +49,7 @@ record ValueReader(@Nullable JsonPayloads json, Supplier<ConversionService> conv
 					null);
 		}
 		if (this.json != null && BeanUtils.isSimpleValueType(raw)) {
-			return new SimpleValues(new JsonReader(this.json, record.topic()), this.converters).read(value, raw,
-					isSentType);
+			return new SimpleValues(new JsonReader(this.json), this.converters).read(value, raw, isSentType);
 		}
 		return fromJson(value, type, record);
 	}
@@ -79,7 +78,7 @@ record ValueReader(@Nullable JsonPayloads json, Supplier<ConversionService> conv
 		if (this.json == null) {
 			return value;
 		}
-		JsonReader reader = new JsonReader(this.json, record.topic());
+		JsonReader reader = new JsonReader(this.json);
 		try {
 			Object payload = reader.read(bytesOf(value, record), type);
 			return (payload != null) ? payload : KafkaNull.INSTANCE;

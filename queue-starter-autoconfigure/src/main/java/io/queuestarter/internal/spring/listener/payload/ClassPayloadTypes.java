@@ -15,6 +15,7 @@ import java.util.stream.IntStream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
+
 import org.springframework.beans.BeanUtils;
 import org.springframework.core.MethodParameter;
 import org.springframework.core.ResolvableType;
@@ -33,7 +34,6 @@ import org.springframework.messaging.support.MessageBuilder;
 import io.queuestarter.QueueContext;
 import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.base.log.Text;
-import io.queuestarter.internal.base.names.Names;
 import io.queuestarter.internal.engine.handler.decode.ElementConverter;
 import io.queuestarter.internal.engine.handler.decode.NullablePayloads;
 import io.queuestarter.internal.engine.handler.decode.Protobufs;
@@ -254,10 +254,7 @@ public final class ClassPayloadTypes implements PayloadTypes {
 		}
 		List<ResolvableType> named = matching((type) -> type.getName().equals(name));
 		if (named.isEmpty()) {
-			// The producer's class may be in another package.
-			String simple = Names.fold(name.substring(Math.max(name.lastIndexOf('.'), name.lastIndexOf('$')) + 1));
-			named = matching((type) -> Names.fold(type.getSimpleName()).equals(simple)
-					&& (type.isArray() || !name.startsWith("[L")));
+			named = matching((type) -> SentType.hasSimpleNameOf(name, type));
 		}
 		return (named.size() == 1) ? typeOf(named.get(0)) : this.parent;
 	}

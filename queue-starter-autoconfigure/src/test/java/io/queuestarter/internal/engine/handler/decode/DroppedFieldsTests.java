@@ -144,7 +144,7 @@ class DroppedFieldsTests {
 		try (LogLines lines = LogLines.of(LOGGER, Level.DEBUG)) {
 			for (FieldNames names : List.of(NAMES_2, NAMES_3)) {
 				assertThat(correct(names, type, bytes)).isSameAs(bytes);
-				assertThat(names.correct("trips", "value", bytes, Map.class, false)).isSameAs(bytes);
+				assertThat(names.correct("value", bytes, Map.class, false)).isSameAs(bytes);
 			}
 
 			assertThat(lines.textsFrom(Level.DEBUG)).isEmpty();
@@ -211,16 +211,11 @@ class DroppedFieldsTests {
 					Trip | {'op':'d','before':{'id':'secret'},'after':null}                     | Envelope(Trip before)
 					Trip | {'schema':{},'payload':{'op':'c','after':{'id':'secret'}}}           | Envelope(Payload payload) {} and record Payload(Trip after)
 					""")
-	void envelopeIsReportedOnce(String type, String json, String cure) throws Exception {
-		FieldNames names = new FieldNames(JACKSON_3);
-		try (LogLines lines = LogLines.of(LOGGER, Level.WARN)) {
-			correct(names, type, utf8(json));
-			correct(names, type, utf8(json));
-
-			assertThat(lines.texts(Level.WARN)).singleElement()
-				.asString()
-				.contains("envelope", named(type).getName(), cure)
-				.doesNotContain("secret");
+	void envelopeIsRefused(String type, String json, String cure) throws Exception {
+		for (FieldNames names : List.of(NAMES_2, NAMES_3)) {
+			assertThatExceptionOfType(ConversionException.class).isThrownBy(() -> correct(names, type, utf8(json)))
+				.withMessageContainingAll("envelope", named(type).getName(), cure)
+				.withMessageNotContaining("secret");
 		}
 	}
 
@@ -240,7 +235,7 @@ class DroppedFieldsTests {
 			queues.send(keyed).awaitProcessed();
 
 			assertThat(handlers.fares).containsExactly(new Fare(9), new Fare(8));
-			assertThat(handlers.letters).containsExactly(new Tolerant("a"));
+			assertThat(handlers.letters).containsExactly(new Tolerant("a"), new Tolerant(null));
 			assertThat(
 					queues.send("single", "{\"payload\":{\"amountCents\":1}}").awaitDeadLettered().exceptionMessage())
 				.contains("Envelope(Fare payload)");
@@ -263,6 +258,9 @@ class DroppedFieldsTests {
 		assertThat(queues.send(queue, "{\"amount_cents\":7,\"AmountCents\":8,\"TRIP-ID\":\"a\"}")
 			.awaitDeadLettered()
 			.reason()).as(queue).isEqualTo("unprocessable");
+		assertThat(queues.send(queue, "{\"schema\":{},\"payload\":{\"amountCents\":7}}").awaitDeadLettered().reason())
+			.as(queue)
+			.isEqualTo("unprocessable");
 		handlers.fares.clear();
 	}
 
@@ -275,11 +273,11 @@ class DroppedFieldsTests {
 	}
 
 	private static byte[] correct(FieldNames names, String type, byte[] json) throws Exception {
-		return names.correct("trips", "value", json, named(type), false);
+		return names.correct("value", json, named(type), false);
 	}
 
 	private static String correct(String day) {
-		return new String(NAMES_3.correct("trips", "value", day.getBytes(StandardCharsets.UTF_8), Day.class, false),
+		return new String(NAMES_3.correct("value", day.getBytes(StandardCharsets.UTF_8), Day.class, false),
 				StandardCharsets.UTF_8);
 	}
 

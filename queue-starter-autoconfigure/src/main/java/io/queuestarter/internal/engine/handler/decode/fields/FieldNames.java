@@ -2,12 +2,12 @@ package io.queuestarter.internal.engine.handler.decode.fields;
 
 import java.lang.reflect.Type;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+
 import org.springframework.kafka.support.converter.ConversionException;
 
 /**
@@ -26,8 +26,6 @@ public final class FieldNames {
 
 	private final Shapes shapes = new Shapes();
 
-	private final Set<String> warned = ConcurrentHashMap.newKeySet();
-
 	/**
 	 * Creates the names of a mapper, which does not change.
 	 * @param mapper an {@code ObjectMapper} of Jackson 2 or 3
@@ -37,26 +35,22 @@ public final class FieldNames {
 	}
 
 	/**
-	 * Renames the misnamed fields of a key or value, and warns once of an envelope.
+	 * Renames the misnamed fields of a key or value.
 	 * @param part "key" or "value"
 	 * @param keepsOriginals whether a misnamed field also stays under its own name
 	 * @return the same array if no field is misnamed
-	 * @throws ConversionException if it is not certain which field a property should get
+	 * @throws ConversionException if it is not certain which field a property should get,
+	 * or if the mapper would drop the content of an envelope
 	 */
-	public byte[] correct(String topic, String part, byte[] json, Type type, boolean keepsOriginals) {
+	public byte[] correct(String part, byte[] json, Type type, boolean keepsOriginals) {
 		FieldWalk walk = new FieldWalk(json, rootOf(type), keepsOriginals);
 		if (walk.conflict() != null) {
 			throw new ConversionException("The " + part + " does not fit " + walk.conflict(), null);
 		}
-		if (walk.envelope() != null && this.warned.add(topic + " " + walk.envelope())) {
-			LOGGER.warn("JSON from topic '{}' is misread. {}", topic, walk.envelope());
+		if (walk.envelope() != null) {
+			throw new ConversionException("The " + part + " does not fit " + walk.envelope(), null);
 		}
 		return walk.result();
-	}
-
-	/** Describes the envelope whose content the mapper drops, or returns null. */
-	public @Nullable String envelopeIn(byte[] json, Type type) {
-		return new FieldWalk(json, rootOf(type), false).envelope();
 	}
 
 	/**

@@ -79,7 +79,7 @@ final class FieldWalk {
 		return this.conflict;
 	}
 
-	/** Describes the envelope whose content the mapper drops, or returns null. */
+	/** The class, and the envelope whose content the mapper would drop; or null. */
 	@Nullable String envelope() {
 		return this.envelope;
 	}
@@ -206,9 +206,10 @@ final class FieldWalk {
 			.forEach((field) -> visit(field, bean.taking(field.name()), object));
 		String declaration = (this.beans == 1 && this.envelope == null) ? Envelopes.declarationFor(match) : null;
 		if (declaration != null) {
-			this.envelope = "The content of an envelope is dropped, because the envelope itself is read as "
-					+ match.type().getName() + ". Take the envelope as the parameter, such as " + declaration
-					+ ", with @JsonIgnoreProperties(ignoreUnknown = true)";
+			this.envelope = match.type().getName()
+					+ ", because its content is in an envelope. Take the envelope as the parameter, such as "
+					+ declaration
+					+ ", with @JsonIgnoreProperties(ignoreUnknown = true). For Kafka Connect, you can set schemas.enable=false instead";
 		}
 	}
 

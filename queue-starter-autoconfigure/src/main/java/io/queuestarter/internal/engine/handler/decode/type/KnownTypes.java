@@ -35,13 +35,13 @@ final class KnownTypes {
 	private static final int MAX_WARNINGS = 20;
 
 	private static final List<String> GENERAL_PACKAGES = List.of("java.", "kotlin.", "tools.jackson.",
-			"com.fasterxml.jackson.");
+			"com.fasterxml.jackson.", "com.google.common.collect.");
 
 	private static final ClassValue<Boolean> IS_GENERAL = new ClassValue<>() {
 
 		@Override
 		protected Boolean computeValue(Class<?> type) {
-			return GENERAL_PACKAGES.stream().anyMatch((type.getPackageName() + ".")::startsWith);
+			return isGeneral(type.getPackageName() + ".");
 		}
 
 	};
@@ -84,6 +84,11 @@ final class KnownTypes {
 	 */
 	static boolean isGeneral(Class<?> type) {
 		return IS_GENERAL.get(type);
+	}
+
+	/** As {@link #isGeneral(Class)}, for the name of a class that is not loaded. */
+	static boolean isGeneral(String name) {
+		return GENERAL_PACKAGES.stream().anyMatch(name.replaceFirst("^\\[++L", "")::startsWith);
 	}
 
 	/** Returns null if there is neither a header nor a default type. */

@@ -2,6 +2,8 @@ package io.queuestarter.internal.engine.handler.decode.type;
 
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.base.names.Names;
+
 /**
  * The type as which a record was sent.
  *
@@ -17,6 +19,21 @@ public record SentType(String name, @Nullable Class<?> known, boolean isDefault)
 	 */
 	public boolean isSpecific() {
 		return this.known != null && !this.isDefault && !KnownTypes.isGeneral(this.known);
+	}
+
+	/**
+	 * Whether an unknown type may be the sender's class for one of the application: it
+	 * has that name, or says nothing, as a map or a JSON tree.
+	 */
+	boolean mayBe(Class<?> type) {
+		return hasSimpleNameOf(this.name, type) || KnownTypes.isGeneral(this.name);
+	}
+
+	/** The sender's class may be in another package, and an alias in lower case. */
+	public static boolean hasSimpleNameOf(String name, Class<?> type) {
+		String simple = name.substring(Math.max(name.lastIndexOf('.'), name.lastIndexOf('$')) + 1);
+		return Names.fold(type.getSimpleName()).equals(Names.fold(simple))
+				&& (type.isArray() || !name.startsWith("[L"));
 	}
 
 }

@@ -5,22 +5,27 @@ import java.lang.reflect.Modifier;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Headers;
 import org.jspecify.annotations.Nullable;
+
 import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.kafka.support.converter.ConversionException;
 
+import io.queuestarter.internal.base.log.Text;
+
 /**
  * Decides whether a record is read as the handler's parameter, as the type that it was
  * sent as, or not at all. <em>Thread-safe.</em>
  * <p>
- * A known subtype of the parameter is created, and a known other type is refused.
+ * A known subtype of the parameter is created, and any other type is refused, unless it
+ * is unknown and has the simple name of the parameter.
  */
 public final class TypeRule {
 
@@ -85,6 +90,13 @@ public final class TypeRule {
 			if (expected == Object.class || expected == Serializable.class) {
 				this.known.warnOfUnknown(sent);
 			}
+			else if (!this.isView && !sent.mayBe(expected) && !takesAnyType(expected)) {
+				throw new ConversionException("The record's type is '" + Text.printable(sent.name())
+						+ "', which the application does not know, and the handler takes " + expected.getTypeName()
+						+ ". If both are the same, say so in the consumer property " + TypeMapping.PROPERTY + ", as in "
+						+ Text.printable(sent.name()) + ":" + expected.getName() + ". To read records of any type, set "
+						+ TypeSettings.USE_HEADERS + "=false", null);
+			}
 		}
 		else if (type == String.class && expected.isAssignableFrom(type)) {
 			return readString(record, parameter, sent, reader);
@@ -100,6 +112,15 @@ public final class TypeRule {
 					null);
 		}
 		return reader.read(record, parameter, type == expected && type != Object.class);
+	}
+
+	/** With {@code @JsonTypeInfo}, the JSON names the class. */
+	private static boolean takesAnyType(Class<?> expected) {
+		return KnownTypes.isGeneral(expected) || Map.class.isAssignableFrom(expected) || hasTypeInfo(expected);
+	}
+
+	private static boolean hasTypeInfo(Class<?> type) {
+		return MergedAnnotations.from(type, SearchStrategy.TYPE_HIERARCHY).isPresent(JSON_TYPE_INFO);
 	}
 
 	private static Class<?> expectedBy(Type parameter) {
@@ -123,9 +144,8 @@ public final class TypeRule {
 	 * JSON names the class.
 	 */
 	private static boolean isOther(Class<?> type, Class<?> expected) {
-		return !expected.isAssignableFrom(type) && !KnownTypes.isGeneral(expected)
-				&& !(type.isAssignableFrom(expected) && (Modifier.isAbstract(type.getModifiers())
-						|| MergedAnnotations.from(type, SearchStrategy.TYPE_HIERARCHY).isPresent(JSON_TYPE_INFO)));
+		return !expected.isAssignableFrom(type) && !KnownTypes.isGeneral(expected) && !(type.isAssignableFrom(expected)
+				&& (Modifier.isAbstract(type.getModifiers()) || hasTypeInfo(type)));
 	}
 
 	/**

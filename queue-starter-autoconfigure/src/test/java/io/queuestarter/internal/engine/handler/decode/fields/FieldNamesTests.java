@@ -102,7 +102,7 @@ class FieldNamesTests {
 				json = "{'" + ((((path >> bit) & 1) == 0) ? "left" : "right") + "':" + json + "}";
 			}
 
-			assertThat(names.correct("trips", "value", utf8(json), Node.class, false)).asString().contains("tripId");
+			assertThat(names.correct("value", utf8(json), Node.class, false)).asString().contains("tripId");
 		}
 
 		assertThat(names).extracting("shapes.byPlace", InstanceOfAssertFactories.MAP).hasSize(3);
@@ -131,7 +131,7 @@ class FieldNamesTests {
 	}
 
 	private static byte[] correct(Object mapper, String json, Class<?> type) {
-		return new FieldNames(mapper).correct("trips", "value", utf8(json), type, false);
+		return new FieldNames(mapper).correct("value", utf8(json), type, false);
 	}
 
 	private static byte[] utf8(String json) {
