@@ -122,6 +122,7 @@ public final class ConsumerWiring {
 
 				// 3. Learn what the brokers have changed, and start partitions whose commit has become
 				// known. No later step may use or commit the old offsets of a recreated topic.
+				starter.beforeJoining(),
 				(now) -> recreatedTopics.requestIdsIfDue(intake.partitions(), now),
 				(now) -> starter.restartFromBeginning(recreatedTopics.findStale(intake.partitions())),
 				PollStep.of((now) -> rebalances.askAgainIfDue(),

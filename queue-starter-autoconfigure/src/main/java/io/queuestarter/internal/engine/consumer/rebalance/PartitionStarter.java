@@ -41,6 +41,7 @@ import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.Progress;
 import io.queuestarter.internal.engine.ledger.AckedSetText;
 import io.queuestarter.internal.engine.ledger.HandoverMark;
+import io.queuestarter.internal.engine.step.PollStep;
 
 /**
  * Starts assigned partitions: reads their commits, creates their ledgers, and moves the
@@ -84,6 +85,8 @@ public final class PartitionStarter {
 	 */
 	private final Instant created;
 
+	private final ConsumedTopics consumedTopics;
+
 	private final StoredProgress stored;
 
 	private final SideTopicReset sideReset;
@@ -107,8 +110,14 @@ public final class PartitionStarter {
 		this.crashSearch = crashSearch;
 		this.reset = reset;
 		this.created = time.now();
+		this.consumedTopics = new ConsumedTopics(consumer, reset.skipsOldRecords());
 		this.stored = new StoredProgress(queue, consumer, intake, recreatedTopics, reset);
 		this.sideReset = new SideTopicReset(queue, consumer);
+	}
+
+	/** The step that must run before the consumer joins its group. */
+	public PollStep beforeJoining() {
+		return this.consumedTopics;
 	}
 
 	/** Partitions paused until their committed offset is known. */
@@ -165,9 +174,14 @@ public final class PartitionStarter {
 	private boolean begin(Collection<TopicPartition> partitions, Duration leaderTimeout) {
 		Map<TopicPartition, OffsetAndMetadata> found = requestOrPause(partitions,
 				() -> this.consumer.committed(new HashSet<>(partitions), TIMEOUT));
+		Set<TopicPartition> fromBeginning = new HashSet<>();
 		Map<TopicPartition, OffsetAndMetadata> committed = (found != null) ? requestOrPause(partitions, () -> {
+			fromBeginning.addAll(this.consumedTopics.among(partitions.stream()
+				.filter((partition) -> found.get(partition) == null
+						&& this.queue.sideTopics().role(partition.topic()).allowsSkipping())
+				.toList()));
 			seekByDuration(partitions, found, leaderTimeout);
-			return skipMergedCopies(partitions, found);
+			return skipMergedCopies(partitions, found, fromBeginning);
 		}) : null;
 		Map<TopicPartition, Progress> progress = (committed != null)
 				? requestOrPause(partitions, () -> this.stored.read(committed, leaderTimeout)) : null;
@@ -178,8 +192,8 @@ public final class PartitionStarter {
 		}
 		forget(partitions);
 		this.queue.startEvents().startsFrom(partitions, found);
-		Set<TopicPartition> fromBeginning = this.recreatedTopics.assigned(partitions, committed,
-				this.queue.shared().memory()::wasLost);
+		fromBeginning
+			.addAll(this.recreatedTopics.assigned(partitions, committed, this.queue.shared().memory()::wasLost));
 		long restored = 0;
 		for (TopicPartition partition : partitions) {
 			OffsetAndMetadata commit = committed.get(partition);
@@ -243,12 +257,13 @@ public final class PartitionStarter {
 	 * that skip such copies.
 	 */
 	private Map<TopicPartition, OffsetAndMetadata> skipMergedCopies(Collection<TopicPartition> partitions,
-			Map<TopicPartition, OffsetAndMetadata> found) {
+			Map<TopicPartition, OffsetAndMetadata> found, Set<TopicPartition> fromBeginning) {
 		// Without a commit, a source that starts at its end runs no original again.
 		List<TopicPartition> sources = partitions.stream()
 			.filter((partition) -> isOrderedSource(this.queue.sideTopics().role(partition.topic())))
 			.filter((partition) -> (found.get(partition) != null)
-					? CommitAuthor.of(found.get(partition)) != CommitAuthor.QUEUE : !this.reset.isLatest())
+					? CommitAuthor.of(found.get(partition)) != CommitAuthor.QUEUE
+					: !this.reset.isLatest() || fromBeginning.contains(partition))
 			.toList();
 		if (sources.isEmpty()) {
 			return found;
@@ -268,7 +283,8 @@ public final class PartitionStarter {
 
 	/**
 	 * Moves the consumer, unless Kafka's client starts at the right offset by itself.
-	 * @param isNew whether the partition was created while the queue was running
+	 * @param isNew whether the partition was created after the group began to consume its
+	 * topic
 	 */
 	private void setPosition(OwnedPartition partition, Progress progress, @Nullable OffsetAndMetadata commit,
 			boolean isNew) {
