@@ -127,6 +127,9 @@ public @interface QueueListener {
 	 * takes its consumer factory, message converter, filter, record interceptor, batch
 	 * flag and auto-startup. Attributes override them. The queue does not take its error
 	 * handler, concurrency or ack mode.
+	 * <p>
+	 * If the default factory has a filter or record interceptor, startup fails until this
+	 * attribute names a factory, or is {@code "none"}.
 	 * @return the factory; by default, the queue takes the application's
 	 * {@code ConsumerFactory} and {@code RecordMessageConverter} beans
 	 */
@@ -183,8 +186,9 @@ public @interface QueueListener {
 
 	/**
 	 * Timeout of one attempt, for instance {@code 30s}. When it expires, the attempt
-	 * fails and its thread is interrupted. Late results are ignored. Property:
-	 * {@code timeout}.
+	 * fails and its thread is interrupted. For a virtual thread of an ordered queue, or
+	 * one that waits for its database, the interrupt comes five minutes later. Late
+	 * results are ignored. Property: {@code timeout}.
 	 * @return a duration above zero, 30 seconds by default
 	 */
 	String timeout() default "";

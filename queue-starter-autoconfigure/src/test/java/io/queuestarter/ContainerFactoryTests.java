@@ -12,11 +12,13 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+
 import org.springframework.context.annotation.Bean;
 import org.springframework.kafka.config.ConcurrentKafkaListenerContainerFactory;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
 import org.springframework.kafka.listener.DefaultErrorHandler;
+import org.springframework.kafka.listener.adapter.RecordFilterStrategy;
 import org.springframework.kafka.support.converter.MessagingMessageConverter;
 import org.springframework.util.Assert;
 
@@ -81,11 +83,36 @@ class ContainerFactoryTests {
 	}
 
 	@Test
-	void withoutTheAttributeStartUpNamesWhatIsIgnored() {
-		try (QueueApp app = app(Factories.class, Billing.class).with("batch", false).start()) {
-			assertThat(warnings(app)).contains(
-					"consumer factory, message converter, filter, record interceptor, auto-startup of",
-					"containerFactory = \"" + FACTORY, "error handler");
+	void withoutTheAttributeAFilterOrInterceptorFailsStartUp() {
+		assertThatException().isThrownBy(app(Factories.class, Billing.class).with("batch", false)::start)
+			.withStackTraceContaining("would ignore the filter")
+			.withStackTraceContaining("would ignore the record interceptor")
+			.withStackTraceContaining("containerFactory = \"" + FACTORY)
+			.withStackTraceContaining("containerFactory = \"none\"");
+	}
+
+	@Test
+	void noneDoesWithoutTheFactory() {
+		Stream.of("filtered", "dropped").forEach((value) -> Broker.send(this.topic, null, value));
+
+		try (QueueApp app = app(Factories.class, Billing.class).with("factory", "none").start()) {
+			awaitCommit(2);
+
+			assertThat(app.bean(Billing.class).calls).flatMap((trips) -> trips).containsExactly("filtered", "dropped");
+			assertThat(warnings(app)).doesNotContain(" ignore ");
+		}
+	}
+
+	/** Spring Boot gives the only filter bean to its factory. */
+	@Test
+	void filterThatAnotherQueueNamesAndOtherSettingsFailNoStart() {
+		assertThatException().isThrownBy(app(Filter.class, Billing.class)::start)
+			.withStackTraceContaining("would ignore the filter");
+
+		try (QueueApp app = app(Filter.class, Filtered.class, Billing.class)
+			.with("spring.kafka.listener.concurrency", 2)
+			.start()) {
+			assertThat(warnings(app)).contains("ignore the concurrency").doesNotContain("the filter");
 		}
 	}
 
@@ -119,6 +146,23 @@ class ContainerFactoryTests {
 		void charge(List<String> trips) {
 			Assert.isTrue(!trips.contains("BAD"), "declined");
 			this.calls.add(trips);
+		}
+
+	}
+
+	static class Filter {
+
+		@Bean
+		RecordFilterStrategy<Object, Object> heartbeats() {
+			return (record) -> "heartbeat".equals(record.value());
+		}
+
+	}
+
+	static class Filtered {
+
+		@QueueListener(id = "filtered", topics = "${topic}", groupId = "${topic}-filtered", filter = "heartbeats")
+		void audit(String trip) {
 		}
 
 	}

@@ -128,16 +128,15 @@ class ExistingBeansTests {
 	}
 
 	@Test
-	void interceptorThatALibrarySetsOnEachFactoryIsOnlyLogged() {
+	void interceptorThatALibrarySetsOnEachFactoryFailsOnlyTheStartOfQueues() {
 		try (LogLines lines = LogLines.of("io.queuestarter", Level.WARN)) {
 			this.runner.withBean(Tracing.class).run((context) -> assertThat(context).hasNotFailed());
 			assertThat(lines.texts(Level.WARN)).noneMatch((line) -> line.contains("RecordInterceptor"));
 
 			this.runner.withBean(Tracing.class)
 				.withBean(Billing.class)
-				.run((context) -> assertThat(context).hasNotFailed());
-			assertThat(lines.texts(Level.WARN))
-				.anyMatch((line) -> line.startsWith("Queues ignore the RecordInterceptor"));
+				.run((context) -> assertThat(context).getFailure()
+					.hasStackTraceContaining("would ignore the record interceptor"));
 		}
 	}
 

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.kafka.annotation.DltHandler;
@@ -25,7 +26,6 @@ import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.annotation.RetryableTopic;
 import org.springframework.kafka.listener.AbstractConsumerSeekAware;
 import org.springframework.kafka.listener.DefaultErrorHandler;
-import org.springframework.kafka.listener.RecordInterceptor;
 import org.springframework.messaging.handler.annotation.Header;
 import org.springframework.messaging.handler.annotation.SendTo;
 
@@ -722,13 +722,11 @@ class QueueConfigurationTests {
 	@Test
 	void beansForPlainListenersAreNamedWithWhatQueuesUse() {
 		try (LogLines lines = LogLines.of("io.queuestarter", Level.INFO)) {
-			this.billing.withBean("audit", RecordInterceptor.class, () -> (record, consumer) -> record)
-				.withBean("errors", DefaultErrorHandler.class)
+			this.billing.withBean("errors", DefaultErrorHandler.class)
 				.run((context) -> assertThat(context).hasNotFailed());
 
-			assertThat(String.join("\n", lines.texts(Level.WARN))).contains("ignore the record interceptor",
-					"set containerFactory", "ignore the error handler of 'kafkaListenerContainerFactory'",
-					"its own settings for failures");
+			assertThat(String.join("\n", lines.texts(Level.WARN))).contains(
+					"ignore the error handler of 'kafkaListenerContainerFactory'", "its own settings for failures");
 		}
 	}
 

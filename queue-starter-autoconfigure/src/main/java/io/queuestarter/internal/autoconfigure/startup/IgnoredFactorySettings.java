@@ -8,10 +8,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+
 import org.springframework.beans.BeansException;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.kafka.annotation.KafkaListenerAnnotationBeanPostProcessor;
@@ -27,13 +29,17 @@ import io.queuestarter.internal.autoconfigure.beans.ApplicationLookup;
 import io.queuestarter.internal.base.reflect.PrivateField;
 import io.queuestarter.internal.spring.listener.container.QueueListenerContainerFactory;
 import io.queuestarter.internal.spring.listener.definition.ApplicationFactory;
+import io.queuestarter.internal.spring.listener.definition.Expressions;
 import io.queuestarter.internal.spring.listener.definition.QueueDefinition;
 
 /**
- * Warns at startup of settings of a listener container factory that a queue ignores, such
- * as its error handler. They apply to plain {@code KafkaListener} methods, so users may
- * expect them to apply to queues, too. It checks the factory that the queue names, or
- * else the application's default factory.
+ * Checks at startup the settings of a listener container factory that a queue ignores.
+ * They apply to plain {@code KafkaListener} methods, so users may expect them to apply to
+ * queues, too. It reads the factory that the queue names, or else the application's
+ * default factory.
+ * <p>
+ * A filter or record interceptor decides which records run, and where. So the queue must
+ * say whether it wants them. Other settings, such as the error handler, cause a warning.
  *
  * @param beans the beans of the application
  */
@@ -43,22 +49,64 @@ record IgnoredFactorySettings(ListableBeanFactory beans) {
 
 	private static final String DEFAULT = KafkaListenerAnnotationBeanPostProcessor.DEFAULT_KAFKA_LISTENER_CONTAINER_FACTORY_BEAN_NAME;
 
-	/** Logs each distinct warning once, with the ids of all queues that it concerns. */
-	void warn(List<QueueDefinition> queues) {
+	/**
+	 * Logs each distinct warning once, with the ids of all queues that it concerns.
+	 * @throws QueueConfigurationException if a queue would ignore a filter or interceptor
+	 */
+	void check(List<QueueDefinition> queues) {
 		Map<String, Set<String>> ids = new TreeMap<>();
+		Map<String, Set<String>> refused = new TreeMap<>();
 		try {
 			for (QueueDefinition queue : queues) {
 				ApplicationFactory factory = (queue.factory() != null) ? queue.factory() : defaultFactory();
-				if (factory != null) {
+				if (factory != null && !queue.wantsNoFactory()) {
 					problems(queue, factory)
 						.forEach((text) -> ids.computeIfAbsent(text, (same) -> new TreeSet<>()).add(queue.id()));
+					undecided(queue, factory, queues)
+						.forEach((part) -> refused.computeIfAbsent(part, (same) -> new TreeSet<>()).add(queue.id()));
 				}
 			}
 		}
 		catch (BeansException | QueueConfigurationException ex) {
 			LOGGER.warn("Queues may ignore settings of '{}', which could not be read: {}", DEFAULT, ex.getMessage());
 		}
+		if (!refused.isEmpty()) {
+			throw new QueueConfigurationException(
+					refused.entrySet()
+						.stream()
+						.map((part) -> "Queues " + part.getValue() + " would ignore the " + part.getKey() + " of '"
+								+ DEFAULT + "', which a @KafkaListener applies to each record.")
+						.collect(Collectors.joining(" ")),
+					"To apply it, set containerFactory = \"" + DEFAULT
+							+ "\" on each of these @QueueListeners. To do without it, set containerFactory = \"none\".");
+		}
 		ids.forEach((text, each) -> LOGGER.warn("Queues {} ignore {}", each, text));
+	}
+
+	/**
+	 * The filter and interceptor of the default factory, unless the queue has decided
+	 * about them. Spring Boot gives that factory the only filter bean, even one that was
+	 * written for another queue. A queue from code has never been a plain listener.
+	 */
+	private List<String> undecided(QueueDefinition queue, ApplicationFactory factory, List<QueueDefinition> all) {
+		if (queue.factory() != null || queue.settings() != null) {
+			return List.of();
+		}
+		Object filter = factory.filter();
+		Object interceptor = queue.takesBatch() ? null : factory.interceptor();
+		List<String> parts = new ArrayList<>();
+		if (filter != null && queue.annotation().filter().isBlank()
+				&& all.stream().noneMatch((other) -> isNamedBy(other, filter))) {
+			parts.add("filter " + filter.getClass().getName());
+		}
+		if (interceptor != null) {
+			parts.add("record interceptor " + interceptor.getClass().getName());
+		}
+		return parts;
+	}
+
+	private boolean isNamedBy(QueueDefinition queue, Object filter) {
+		return this.beans.getBean(Expressions.class).bean(queue.annotation().filter()) == filter;
 	}
 
 	private @Nullable ApplicationFactory defaultFactory() {
@@ -96,8 +144,6 @@ record IgnoredFactorySettings(ListableBeanFactory beans) {
 		ignored.put("consumer factory", !application.common().consumers().equals(factory.consumers()));
 		ignored.put("message converter", (converter != null && !converter.equals(application.converterBean()))
 				|| (queue.takesBatch() && factory.customBatchConverter() != null));
-		ignored.put("filter", factory.filter() != null && annotation.filter().isBlank());
-		ignored.put("record interceptor", factory.interceptor() != null && !queue.takesBatch());
 		ignored.put("batch flag", factory.isBatch() && !queue.takesBatch() && annotation.batch().isBlank());
 		ignored.put("auto-startup",
 				!factory.isAutoStartup() && annotation.autoStartup().isBlank() && queuesStartAutomatically());

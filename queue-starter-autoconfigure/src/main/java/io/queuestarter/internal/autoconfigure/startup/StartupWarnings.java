@@ -45,7 +45,7 @@ public record StartupWarnings(QueueDefinitions definitions, ConfigurableEnvironm
 			List<QueueDefinition> annotated = queues.stream()
 				.filter((queue) -> queue.methods().get(0).getDeclaringClass() != PushHandler.class)
 				.toList();
-			new IgnoredFactorySettings(this.beans).warn(annotated);
+			new IgnoredFactorySettings(this.beans).check(annotated);
 			new PayloadMapperNotice(this.beans).log(annotated);
 		}
 		InvisibleCharacters.inKeys(this.environment)

@@ -97,7 +97,7 @@ public final class QueueBinding implements AutoCloseable {
 			refuseWithLatest(this.ownHandler.filter() != null, "a filter",
 					"Remove it, and let the method return for records that it ignores");
 			refuseWithLatest(this.interceptor != null, "the RecordInterceptor of its containerFactory",
-					"Remove containerFactory, or name one without an interceptor");
+					"Set containerFactory to \"none\", or name one without an interceptor");
 			refuseWithLatest(!ofConsumers.isEmpty(), "a ConsumerInterceptor for decoded records",
 					"Declare it as ConsumerInterceptor<byte[], byte[]>, or add \"interceptor.classes=\" to the listener's properties");
 		}

@@ -28,6 +28,8 @@ import io.queuestarter.internal.base.names.Spelling;
  */
 public final class Expressions implements UnaryOperator<String>, BeanPostProcessor, Ordered {
 
+	static final String NO_FACTORY = "none";
+
 	static final String LISTENER = "__listener";
 
 	@SuppressWarnings("ThreadLocalUsage") // Application contexts may be nested.
@@ -73,13 +75,13 @@ public final class Expressions implements UnaryOperator<String>, BeanPostProcess
 
 	/**
 	 * Resolves the attribute {@code containerFactory}. Returns null if it is empty or
-	 * names the queues' default factory.
+	 * {@value #NO_FACTORY}, or names the queues' default factory.
 	 */
 	@Nullable ApplicationFactory factory(String text, String method) {
 		WeakReference<Object> listener = this.current.get();
 		Object value = evaluate(text);
 		String name = (value instanceof String resolved) ? resolved.strip() : text;
-		if (name.isEmpty() || name.equals(QueueListener.CONTAINER_FACTORY)) {
+		if (name.isEmpty() || name.equals(QueueListener.CONTAINER_FACTORY) || name.equalsIgnoreCase(NO_FACTORY)) {
 			return null;
 		}
 		Object bean = this.beans.containsBean(name) ? this.beans.getBean(name) : value;
@@ -94,7 +96,14 @@ public final class Expressions implements UnaryOperator<String>, BeanPostProcess
 		throw new QueueConfigurationException(
 				"'containerFactory' of @QueueListener on " + method + " is '" + name
 						+ "', but there is no ConcurrentKafkaListenerContainerFactory of that name.",
-				"Use one of " + known + ", or remove the attribute." + Spelling.suggestion(name, known));
+				"Use one of " + known + ", or \"none\"." + Spelling.suggestion(name, known));
+	}
+
+	/** Resolves an attribute that has the name of a bean, or an expression for one. */
+	public @Nullable Object bean(String text) {
+		Object value = evaluate(text);
+		return (value instanceof String name && this.beans.containsBean(name.strip()))
+				? this.beans.getBean(name.strip()) : value;
 	}
 
 	private @Nullable Object evaluate(String text) {

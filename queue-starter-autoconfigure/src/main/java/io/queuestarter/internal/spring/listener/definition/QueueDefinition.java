@@ -49,6 +49,11 @@ public record QueueDefinition(String id, QueueListener annotation, List<Method> 
 		this(id, annotation, List.of(method), null, null, null, null);
 	}
 
+	/** Whether the annotation says that no container factory applies. */
+	public boolean wantsNoFactory() {
+		return this.annotation.containerFactory().equalsIgnoreCase(Expressions.NO_FACTORY);
+	}
+
 	/**
 	 * Whether the handler takes batches. An annotated method does if it has a
 	 * {@link List} parameter that is not a header, and {@code batch} is not

@@ -99,6 +99,9 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 		Map<String, Object> attributes = new HashMap<>(AnnotationUtils.getAnnotationAttributes(annotation));
 		attributes.replaceAll((name, value) -> (value instanceof String text && text.contains(Expressions.LISTENER))
 				? this.resolver.apply(text) : value);
+		if (factory == null) {
+			attributes.put("containerFactory", this.resolver.apply(annotation.containerFactory()).strip());
+		}
 		String batch = this.resolver.apply(annotation.batch()).strip();
 		attributes.put("batch", (batch.isEmpty() && factory != null) ? Boolean.toString(factory.isBatch()) : batch);
 		return AnnotationUtils.synthesizeAnnotation(attributes, QueueListener.class, null);
