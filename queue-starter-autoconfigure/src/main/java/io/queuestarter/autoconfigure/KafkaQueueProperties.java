@@ -40,7 +40,8 @@ import io.queuestarter.setting.QueueProperties;
  * @param compatibility Behaviour of plain listeners that queues can give up.
  */
 @ConfigurationProperties(prefix = "kafka-queue", ignoreUnknownFields = false)
-public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, 		@DefaultValue List<String> adopt, @NestedConfigurationProperty @Nullable QueueProperties defaults,
+public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @DefaultValue List<String> adopt,
+		@NestedConfigurationProperty @Nullable QueueProperties defaults,
 		@DefaultValue Map<String, QueueProperties> listeners, @DefaultValue Doctor doctor, @DefaultValue Dlq dlq,
 		@DefaultValue Inbox inbox, @DefaultValue Outbox outbox, @DefaultValue Send send, @DefaultValue Metrics metrics,
 		@DefaultValue Mdc mdc, @DefaultValue Propagation propagation, @DefaultValue Security security,

@@ -142,8 +142,8 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * partitions of this instance. With '@Transactional' or an inbox, the default is
 	 * below the size of the connection pool. With batches, it is at least twice
 	 * 'batch.size'.
-	 * @param maxLeaked Maximum number of stuck handlers whose slot is released. Defaults
-	 * to a quarter of 'max-in-flight'.
+	 * @param maxLeaked Maximum number of handlers whose slot is released although they
+	 * ignore their interrupt. Defaults to a quarter of 'max-in-flight'.
 	 * @param grace Time that a cancelled handler has to return. After that, its slot is
 	 * released.
 	 * @param tenantHeader Header that names the tenant of a record. Tenants share the
@@ -323,8 +323,7 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 *
 	 * @param maxAttempts Number of attempts before a record is dead-lettered. During an
 	 * outage, retries continue until 'give-up-after'. An ordered queue has no default,
-	 * unless it is adopted or has a dead-letter listener, so a failing record holds its
-	 * key.
+	 * unless it is adopted, so a failing record holds its key.
 	 * @param initialInterval Maximum delay after the first attempt. With 0, retries have
 	 * no delay.
 	 * @param multiplier Factor by which the maximum delay grows with each attempt.

@@ -55,6 +55,7 @@ class OutcomeTests {
 	@Test
 	void verdictOfAnyLevelSaysThatDeadLettersAreNotCounted() {
 		start(new Setup());
+		traffic(1, 20, (trip, number) -> trip.isUnreadable = false);
 		traffic(25, 20, (trip, number) -> trip.isUnreadable = true);
 
 		this.world.kafka.silentGroup = World.GROUP + ".dlq";

@@ -48,7 +48,14 @@ class HeldKeySimulatorTests {
 			assertThat(corrupt.attempts()).isEqualTo(10);
 			assertThat(queues.send("plain", "account", "rejected").awaitDeadLettered().attempts()).isOne();
 			assertThat(queues.send("plain", "account", "declined").awaitDeadLettered().attempts()).isOne();
-			assertThat(queues.send("heard", "account", "corrupt").awaitDeadLettered().attempts()).isOne();
+			this.ledger.booked.clear();
+			this.ledger.isBroken = true;
+			List.of("1", "2", "3").forEach((entry) -> queues.send("heard", "account", entry));
+			queues.advance(Duration.ofSeconds(40));
+			this.ledger.isBroken = false;
+			queues.send("heard", "account", "rejected").awaitDeadLettered();
+			queues.advance(Duration.ofSeconds(5));
+			assertThat(this.ledger.booked).containsExactly("1", "2", "3", "letter");
 		}
 	}
 
@@ -109,7 +116,7 @@ class HeldKeySimulatorTests {
 
 		@QueueListener(id = "heard", topics = "heard", groupId = "heard")
 		void heard(String entry) {
-			this.booked.add(entry);
+			plain(entry);
 		}
 
 		@QueueDeadLetterListener(queue = "heard")

@@ -16,8 +16,8 @@ import org.apache.kafka.common.TopicPartition;
 import io.queuestarter.internal.engine.admission.KeyOutcome;
 
 /**
- * A short form for {@link KeyCommand key commands}. In a stopped partition, none of
- * them ends until enough keys have one, so the store must hold them all at once.
+ * A short form for {@link KeyCommand key commands}. In a stopped partition, none of them
+ * ends until enough keys have one, so the store must hold them all at once.
  * <p>
  * A line has {@code KEYS}, and the outcome, partition, author and reason that its
  * commands share. Six numbers follow for each command: its time, and those of

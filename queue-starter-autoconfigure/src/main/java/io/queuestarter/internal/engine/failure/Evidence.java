@@ -42,6 +42,12 @@ public record Evidence(State state, Scope scope, @Nullable TimeoutCause timeoutC
 	/** The health of a service. If several states apply, the first counts. */
 	public enum State {
 
+		/**
+		 * The record is unreadable, as all of its topic have been, and an outage pause is
+		 * in effect or imminent.
+		 */
+		NOTHING_READABLE,
+
 		/** Its records are in an outage pause. */
 		PAUSED,
 

@@ -110,7 +110,7 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 
 	private static Count countOf(Kind kind, State state) {
 		return switch (state) {
-			case PAUSED, MAY_PAUSE, WAS_PAUSED, OVERLOADED -> Count.NOT_COUNTED;
+			case NOTHING_READABLE, PAUSED, MAY_PAUSE, WAS_PAUSED, OVERLOADED -> Count.NOT_COUNTED;
 			case HANGS_FOR_SOME -> Count.AS_OUTAGE;
 			case WELL -> (kind == Kind.OUTAGE) ? Count.AS_OUTAGE : Count.AS_FAULT;
 		};
@@ -126,7 +126,8 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 		return switch (failure.kind()) {
 			case REJECTED -> "the handler has rejected it";
 			case UNREADABLE ->
-				(!limits.applies() || classifier().asksForLetter(failure.error())) ? "it cannot be read" : null;
+				(state != State.NOTHING_READABLE && (!limits.applies() || classifier().asksForLetter(failure.error())))
+						? "it cannot be read" : null;
 			case NOT_RETRYABLE ->
 				(state != State.PAUSED && state != State.MAY_PAUSE) ? "its exception is not retried" : null;
 			default -> null;
@@ -150,6 +151,7 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 			return HOLDS_KEY;
 		}
 		return switch (state) {
+			case NOTHING_READABLE -> "not counted: no record of its topic has been readable";
 			case PAUSED, WAS_PAUSED -> "not counted: it ran during an outage pause";
 			case MAY_PAUSE -> "not counted: the other records fail, too";
 			case OVERLOADED -> "not counted: the service is overloaded";

@@ -2,9 +2,8 @@ package io.queuestarter.internal.engine.failure;
 
 /**
  * Whether a failing record holds its key instead of leaving a gap. That applies to an
- * ordered queue or lane with a dead-letter topic, unless it is adopted or has a
- * dead-letter listener. A retry limit then counts only if the application has set it.
- * <em>Thread-safe.</em>
+ * ordered queue or lane with a dead-letter topic, unless it is adopted. A retry limit
+ * then counts only if the application has set it. <em>Immutable.</em>
  */
 public final class Holding {
 
@@ -15,8 +14,7 @@ public final class Holding {
 
 	private final boolean isTimeSet;
 
-	/** Volatile; changes only while the application starts. */
-	private volatile boolean applies;
+	private final boolean applies;
 
 	private Holding(boolean applies, boolean isAttemptsSet, boolean isTimeSet) {
 		this.applies = applies;
@@ -33,26 +31,18 @@ public final class Holding {
 		return new Holding(true, isAttemptsSet, isTimeSet);
 	}
 
-	/**
-	 * Notes that the queue has a dead-letter listener. Those are found only when all
-	 * beans exist, which is after the settings of their queues are resolved.
-	 */
-	public void switchOff() {
-		this.applies = false;
-	}
-
 	public boolean applies() {
 		return this.applies;
 	}
 
 	/** Whether {@code retry.max-attempts} counts. */
 	public boolean limitsAttempts() {
-		return this.isAttemptsSet || !this.applies;
+		return this.isAttemptsSet;
 	}
 
 	/** Whether {@code retry.give-up-after} counts. */
 	public boolean limitsTime() {
-		return this.isTimeSet || !this.applies;
+		return this.isTimeSet;
 	}
 
 }

@@ -61,6 +61,8 @@ final class ServiceHealth {
 
 	private final Throttling throttling;
 
+	private final ReadableTopics readableTopics = new ReadableTopics();
+
 	private final HangingKeys hangingOrderKeys = new HangingKeys();
 
 	/** The batches that were refused or have met an outage since the last success. */
@@ -92,6 +94,7 @@ final class ServiceHealth {
 		if (this.failedBatches.get() != 0) {
 			this.failedBatches.set(0);
 		}
+		this.readableTopics.add(attempt);
 		Delivery delivery = attempt.delivery();
 		this.concurrencyLimit.succeeded(attempt.startedNanos(), nowNanos);
 		attempt.circuit().succeeded(delivery.tenantOrNull(), attempt.startedNanos(), nowNanos);
@@ -139,6 +142,9 @@ final class ServiceHealth {
 	 */
 	Evidence failed(Attempt attempt, AttemptFailure failure, RecordHistory history, boolean repeatsBatches,
 			long nowNanos) {
+		if (failure.kind() != Kind.UNREADABLE && attempt.isCalled() && !history.isInFailedBatch()) {
+			this.readableTopics.add(attempt);
+		}
 		if (failure.isRefusal()) {
 			return Evidence.busyFor(noteRefusal(attempt, failure, repeatsBatches, nowNanos));
 		}
@@ -226,6 +232,10 @@ final class ServiceHealth {
 		// which clears the counts above.
 		State state = withPause(attempt, (ofLane == State.WELL && hangsForSome) ? State.HANGS_FOR_SOME : ofLane,
 				nowNanos);
+		if (failure.kind() == Kind.UNREADABLE && (state == State.PAUSED || state == State.MAY_PAUSE)
+				&& !this.readableTopics.includeThatOf(attempt)) {
+			state = State.NOTHING_READABLE;
+		}
 		return new Evidence(state, scope, cause, Duration.ofNanos(downNanos), hangingKeys, keys);
 	}
 
@@ -325,7 +335,8 @@ final class ServiceHealth {
 	 * Reports a failure to the circuit breaker. Each record counts once.
 	 */
 	private void noteInBreaker(Attempt attempt, AttemptFailure failure, long nowNanos) {
-		if (failure.isChosenByHandler() || failure.kind() == Kind.UNREADABLE) {
+		if (failure.isChosenByHandler()
+				|| (failure.kind() == Kind.UNREADABLE && this.readableTopics.includeThatOf(attempt))) {
 			return;
 		}
 		// Refusals that have lasted for ten minutes count anew, as an outage.

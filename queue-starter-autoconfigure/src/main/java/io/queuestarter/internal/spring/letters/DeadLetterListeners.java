@@ -91,7 +91,6 @@ public record DeadLetterListeners(ConfigurableApplicationContext context, QueueD
 					(consumers, properties) -> {
 						Queue queue = consumers.queue();
 						queue.topics().keepOnly(handler::wants);
-						sourceQueue.queue().settings().noteLetterListener();
 						sourceQueue.queue().copyWriter().setListenerGroup(queue.group());
 						QueueMessageListenerContainer created = new QueueMessageListenerContainer(consumers,
 								properties);

@@ -154,14 +154,14 @@ final class SearchCursor {
 				out.writeInt(position);
 			}
 			out.write(1);
-				out.writeLong(this.forgottenCopies);
-				out.writeInt(this.forgotten.size());
-				for (Map.Entry<TopicPartition, LogSpan> span : this.forgotten.entrySet()) {
-					out.writeUTF(span.getKey().topic());
-					out.writeInt(span.getKey().partition());
-					out.writeLong(span.getValue().start());
-					out.writeLong(span.getValue().end());
-				}
+			out.writeLong(this.forgottenCopies);
+			out.writeInt(this.forgotten.size());
+			for (Map.Entry<TopicPartition, LogSpan> span : this.forgotten.entrySet()) {
+				out.writeUTF(span.getKey().topic());
+				out.writeInt(span.getKey().partition());
+				out.writeLong(span.getValue().start());
+				out.writeLong(span.getValue().end());
+			}
 		});
 	}
 

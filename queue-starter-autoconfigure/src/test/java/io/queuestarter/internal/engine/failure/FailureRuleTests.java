@@ -32,6 +32,7 @@ class FailureRuleTests {
 			REJECTED      | WELL           | 0      | 0       | 0       | DEAD_LETTER | AS_FAULT    | rejected
 			REJECTED      | PAUSED         | 0      | 0       | 0       | DEAD_LETTER | NOT_COUNTED | rejected
 			UNREADABLE    | PAUSED         | 0      | 0       | 0       | DEAD_LETTER | NOT_COUNTED | cannot be read
+			UNREADABLE    | NOTHING_READABLE | 0    | 0       | 0       | RETRY       | NOT_COUNTED | has been readable
 			NOT_RETRYABLE | WELL           | 0      | 0       | 0       | DEAD_LETTER | AS_FAULT    | not retried
 			NOT_RETRYABLE | PAUSED         | 0      | 0       | 0       | RETRY       | NOT_COUNTED | outage pause
 			OTHER         | WELL           | 1      | 9       | 60      | RETRY       | AS_FAULT    | max-attempts

@@ -81,16 +81,10 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 
 	/**
 	 * Whether a failing record may hold its key without a time limit, in this lane or in
-	 * any lane of this queue. Do not keep the answer before the queue starts, because its
-	 * dead-letter listener is found late.
+	 * any lane of this queue.
 	 */
 	public boolean holdsKeys() {
 		return ofEachLane().anyMatch((lane) -> !lane.retry().rule().holding().limitsTime());
-	}
-
-	/** Gives the retry limits their defaults, because a listener waits for letters. */
-	public void noteLetterListener() {
-		Stream.concat(Stream.of(this), ofEachLane()).forEach((lane) -> lane.retry().rule().holding().switchOff());
 	}
 
 	/** The origins for operators. A retry limit that does not count has no value. */

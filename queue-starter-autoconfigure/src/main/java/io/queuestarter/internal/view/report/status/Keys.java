@@ -19,8 +19,8 @@ import io.queuestarter.internal.engine.queue.Queue;
  * @param failing number of keys whose first record has failed
  * @param behindFailing number of their unfinished records
  * @param listed the keys that have failed longest, the deepest and the oldest
- * @param known number of keys that a question can find; nullable, so that 0 is
- * written, too, because release 8 takes a missing number for unknown
+ * @param known number of keys that a question can find; nullable, so that 0 is written,
+ * too, because release 8 takes a missing number for unknown
  * @param wanted the questions of operators on this instance
  * @param answers its keys for the questions of all instances
  */

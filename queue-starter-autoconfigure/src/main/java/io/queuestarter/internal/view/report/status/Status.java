@@ -52,8 +52,7 @@ public record Status(String instance, QueueState state, Load load, LimitReason l
 		Map<String, Integer> sources, List<PartitionStatus> partitions, List<Lane> lanes, Followed commands,
 		Map<String, RateShare.Use> rates, TenantLoans tenantLoans, Map<String, Map<String, Long>> tenantDelays,
 		@Nullable Long deadLetters, Duration deadLettersAge, Tenants tenants, RecentOutcomes recent,
-		StuckCalls stuckCalls, Application application, Keys keys,
-		Map<String, ErrorMessage> messages) {
+		StuckCalls stuckCalls, Application application, Keys keys, Map<String, ErrorMessage> messages) {
 
 	/** The start of the error that says that commits fail. */
 	public static final String COMMITS_FAIL = "The last commit has failed";

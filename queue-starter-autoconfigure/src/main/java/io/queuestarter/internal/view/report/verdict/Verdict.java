@@ -11,10 +11,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
+
 import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 
@@ -57,6 +59,10 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 	Verdict(Level level, String text, @Nullable String partition) {
 		this(level, text, partition, null);
 	}
+
+	/** Finds the exceptions with which a record fails before it reaches its handler. */
+	private static final Pattern UNREADABLE = Pattern.compile(
+			"\\.(UndecodableRecord|UnreadableElement|(Message)?Conversion|MessageHandling|MethodArgument\\w+)Exception$");
 
 	/**
 	 * Combines the reports into one verdict. Of the facts about the current state, the
@@ -180,9 +186,13 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 	 */
 	private static Verdict failing(RecentOutcomes recent) {
 		String cause = recent.outageCause();
+		String failWith = (cause != null) ? " They fail with " + ClassUtils.getShortName(cause) + "." : "";
 		return new Verdict(Level.BAD,
-				"A service fails, so its records are paused until it is back."
-						+ ((cause != null) ? " They fail with " + ClassUtils.getShortName(cause) + "." : ""),
+				(cause != null && UNREADABLE.matcher(cause).find())
+						? "The records cannot be read, so they are paused." + failWith
+								+ " If the deserializer or the handler's parameter is wrong, fix it. "
+								+ "If the records are bad, dead-letter them now (action give-up)."
+						: "A service fails, so its records are paused until it is back." + failWith,
 				null, (cause != null && recent.counts().deadLettered().containsKey(cause)) ? cause : null);
 	}
 
