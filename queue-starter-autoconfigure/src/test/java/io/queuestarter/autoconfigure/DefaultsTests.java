@@ -161,7 +161,7 @@ class DefaultsTests {
 	@Test
 	void reloadedPushQueueGetsTheSafeValues() {
 		ConfigurationReload reload = new ConfigurationReload(
-				new MockEnvironment()					.withProperty("kafka-queue.listeners.pushed.push.topics", "trips")
+				new MockEnvironment().withProperty("kafka-queue.listeners.pushed.push.topics", "trips")
 					.withProperty("kafka-queue.listeners.pushed.push.url", "http://localhost/trips"));
 
 		assertHasTheSafeValues(reload.settings(List.of("pushed"), null)
@@ -171,7 +171,8 @@ class DefaultsTests {
 	@ParameterizedTest
 	@ValueSource(strings = { "kafka-queue.preset", "kafkaQueue.preset" })
 	void presetIsNoSetting(String key) {
-		with(this.empty, key, "2027b").run((context) -> assertThat(context).getFailure().hasStackTraceContaining("preset"));
+		with(this.empty, key, "2027b")
+			.run((context) -> assertThat(context).getFailure().hasStackTraceContaining("preset"));
 	}
 
 	/** A key in upper case is an environment variable. */

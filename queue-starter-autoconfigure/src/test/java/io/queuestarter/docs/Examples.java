@@ -59,6 +59,7 @@ final class Examples {
 			import org.springframework.beans.factory.annotation.Value;
 			import org.springframework.web.client.*;
 			import org.springframework.http.*;
+			import org.springframework.http.client.JdkClientHttpRequestFactory;
 			import org.springframework.jdbc.core.simple.JdbcClient;
 			import org.springframework.kafka.annotation.*;
 			import org.springframework.kafka.core.KafkaTemplate;

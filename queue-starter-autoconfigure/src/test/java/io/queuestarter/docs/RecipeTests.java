@@ -3,6 +3,7 @@ package io.queuestarter.docs;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -28,8 +29,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.springframework.dao.DuplicateKeyException;
 import org.yaml.snakeyaml.Yaml;
+
+import org.springframework.dao.DuplicateKeyException;
 
 import io.queuestarter.QueueRegistry;
 import io.queuestarter.QueueRetryException;
@@ -107,6 +109,18 @@ class RecipeTests {
 
 		assertThat(changes.calls()).containsExactlyInAnyOrder("remove[7]", "put[8, Customer[id=8, name=Eve]]",
 				"remove[9]");
+	}
+
+	@Test
+	void changeInConnectsEnvelopeRemovesNoRow() throws IOException {
+		Recipe changes = read("database-changes", "shop.public.customers")
+			.with("kafka-queue.defaults.retry.max-attempts", 1);
+		changes.send("shop.public.customers", "7",
+				"{'schema':{'type':'struct'},'payload':{'op':'u','before':null,'after':{'id':7,'name':'Ada'}}}");
+
+		changes.start().awaitCommit("search-index", "shop.public.customers", 1);
+
+		assertThat(changes.calls()).isEmpty();
 	}
 
 	@Test
@@ -325,6 +339,20 @@ class RecipeTests {
 	}
 
 	@Test
+	void webhookThatIsRedirectedBecomesALetter() throws IOException {
+		String url = serve((body) -> body.isEmpty() ? 204 : Integer.parseInt(body));
+		Recipe webhooks = read("webhooks", "events").with("kafka-queue.defaults.retry.max-attempts", 1).start();
+		webhooks.db().sql("insert into customer values ('acme', ?, null)").param(url).update();
+
+		Stream.of("308", "302", "200").forEach((status) -> webhooks.send("events", null, status, "customer", "acme"));
+
+		webhooks.awaitCommit("webhook-svc", "events", 3);
+		assertThat(webhooks.awaitRecords("events-dlq", 2))
+			.map((letter) -> new String(letter.value(), StandardCharsets.UTF_8))
+			.containsExactlyInAnyOrder("308", "302");
+	}
+
+	@Test
 	void eachCustomerOfWebhooksHasItsOwnPace() throws IOException {
 		Map<String, List<Instant>> calls = new ConcurrentHashMap<>();
 		Function<String, List<Instant>> callsOf = (customer) -> calls.computeIfAbsent(customer,
@@ -390,7 +418,8 @@ class RecipeTests {
 	private String serve(ToIntFunction<String> status) throws IOException {
 		this.server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
 		this.server.createContext("/", (exchange) -> {
-			exchange.getResponseHeaders().add("Retry-After", "2");
+			exchange.getResponseHeaders().add("Retry-After", "2.0");
+			exchange.getResponseHeaders().add("Location", "/moved");
 			exchange.sendResponseHeaders(status.applyAsInt(new String(exchange.getRequestBody().readAllBytes())), -1);
 			exchange.close();
 		});

@@ -189,8 +189,8 @@ record StoredData(List<StoredRecord> records, List<StoredCommit> commits) {
 		}
 
 		ProducerRecord<byte[], byte[]> toSend() {
-			ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(this.topic, this.partition, (this.timestamp >= 0) ? this.timestamp : null,
-					bytes(this.key), bytes(this.value));
+			ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(this.topic, this.partition,
+					(this.timestamp >= 0) ? this.timestamp : null, bytes(this.key), bytes(this.value));
 			this.headers.forEach((header) -> record.headers().add(header.get(0), bytes(header.get(1))));
 			return record;
 		}

@@ -71,7 +71,8 @@ record StoredKeys(Release release) {
 			RigService.patiently()
 				.until(() -> app.bean(Accounts.class).booked.get("healthy").size() == DEFERRED * HEALTHY_PER_DEFERRED);
 			RigService.patiently()
-				.until(() -> StoredData.isReported(topic(), "STATUS", "keys.failing=2") && StoredData.isReported(topic(), "SAMPLE", "starts=1"));
+				.until(() -> StoredData.isReported(topic(), "STATUS", "keys.failing=2")
+						&& StoredData.isReported(topic(), "SAMPLE", "starts=1"));
 			http.post("queues/" + ID, Map.of("action", "pause", "reason", "INC-7"));
 			send("merged", 2);
 			assertThat(http.runJob(ID, Map.of("action", "merge", "offsets", "0@0", "beforeWaiting", "true"))).isOne();

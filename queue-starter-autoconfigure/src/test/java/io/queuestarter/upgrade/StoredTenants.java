@@ -23,9 +23,9 @@ import io.queuestarter.testkit.RigService;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * A queue with tenants and a changed rate, as a release left it. The backlog of the tenant
- * {@code paused} is deferred in the side topic. The one record of {@code busy} waits for
- * its service. {@code healthy} has a rate, and its records are finished.
+ * A queue with tenants and a changed rate, as a release left it. The backlog of the
+ * tenant {@code paused} is deferred in the side topic. The one record of {@code busy}
+ * waits for its service. {@code healthy} has a rate, and its records are finished.
  */
 record StoredTenants(Release release) {
 

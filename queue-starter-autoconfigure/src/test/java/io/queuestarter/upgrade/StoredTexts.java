@@ -87,10 +87,11 @@ record StoredTexts(Release release) {
 
 	private static Stream<StoredText<?>> commits() {
 		AckedSet runs = new AckedSet(ranges(12, 14, 1_000, 1_500), 16);
-		AckedSet bitmap = new AckedSet(
-				ranges(LongStream.range(0, 400).map((index) -> 12 + index / 2 * 2).toArray()), 16);
+		AckedSet bitmap = new AckedSet(ranges(LongStream.range(0, 400).map((index) -> 12 + index / 2 * 2).toArray()),
+				16);
 		DeferredKey.Party party = new DeferredKey.Party(List.of("tenant"), ranges(20, 25), Long.MAX_VALUE);
-		return Stream.of(commit("no key", deferring(new DeferredKey(Digests.ofKey(null), 10, 5, null)), List.of(), false),
+		return Stream.of(
+				commit("no key", deferring(new DeferredKey(Digests.ofKey(null), 10, 5, null)), List.of(), false),
 				commit("tenant", deferring(new DeferredKey(7, 10, 5, party)), List.of(), false),
 				commit("pauses in runs", runs, PAUSES, false), commit("pauses in a bitmap", bitmap, PAUSES, false),
 				commit("probe of runs", runs, PAUSES, true), commit("probe of a bitmap", bitmap, List.of(), true),

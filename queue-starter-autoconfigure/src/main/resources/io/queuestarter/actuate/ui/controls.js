@@ -149,7 +149,7 @@ export function limits(id, all) {
 }
 
 const RECORD_ACTIONS = [
-  ['retry', 'Retry', 'Retried', 'It is processed again at once. A running handler is interrupted.'],
+  ['retry', 'Retry', 'Retried', 'It is processed again at once. A running handler is interrupted, but its server may work on.'],
   ['dead-letter', 'Dead-letter', 'Dead-lettered', 'It goes to the dead-letter topic, from where it can be retried. A running handler may still finish its work.'],
   ['skip', 'Skip', 'Skipped', 'It is not processed again, and no dead letter is written. A running handler may still finish its work.']
 ];

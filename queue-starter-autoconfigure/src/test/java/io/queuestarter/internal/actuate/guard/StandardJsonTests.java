@@ -49,8 +49,7 @@ class StandardJsonTests {
 	private static final String JSON = "application/json";
 
 	private static final List<String> SCRIPTS = List.of("*/*", "application/*", JSON, JSON + ", text/plain, */*",
-			JSON + ",,text/plain", JSON + ", application/vnd.unknown",
-			"application/vnd.spring-boot.actuator.v2+json");
+			JSON + ",,text/plain", JSON + ", application/vnd.unknown", "application/vnd.spring-boot.actuator.v2+json");
 
 	private static final boolean IS_BOOT_3 = SpringBootVersion.getVersion().startsWith("3.");
 
