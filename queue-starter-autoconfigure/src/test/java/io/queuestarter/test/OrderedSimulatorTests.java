@@ -74,11 +74,10 @@ class OrderedSimulatorTests {
 	}
 
 	private void deadLetterReachesItsListenerAndFreesItsKey(QueueSimulator queues) {
-		this.ledger.broken.add("broken");
 		TestRecord broken = queues.send("entries", "a", "broken");
 		TestRecord follower = queues.send("entries", "a", "next");
 
-		assertThat(broken.awaitDeadLettered().reason()).isEqualTo("retries_exhausted");
+		assertThat(broken.awaitDeadLettered().reason()).isEqualTo("nack");
 		follower.awaitProcessed();
 		assertThat(this.ledger.takeBooked()).containsExactlyInAnyOrder("letter broken", "next");
 	}
@@ -205,6 +204,9 @@ class OrderedSimulatorTests {
 		void book(String entry) throws ConnectException {
 			if (this.isDown) {
 				throw new ConnectException("refused");
+			}
+			if (entry.equals("broken")) {
+				throw new QueueRejectException("The entry is invalid");
 			}
 			if (this.broken.contains(entry)) {
 				throw new IllegalStateException("The entry is broken");

@@ -54,6 +54,7 @@ class OutagePauseTests {
 
 	@Test
 	void rejectedDelayedAndUnreadableRecordsDoNotCount() {
+		this.lane.start().handled();
 		this.lane.start().reject("declined");
 		this.lane.start().retryAfter(Duration.ofSeconds(1));
 		this.lane.start().failed(ManualLane.unreadable());
@@ -132,6 +133,7 @@ class OutagePauseTests {
 	@ParameterizedTest
 	@CsvSource({ "filtered, IN_FLIGHT", "unreadable, IN_FLIGHT", "rejected, WAITING" })
 	void trialThatCallsNoServiceIsFollowedByAnotherAtOnce(String result, DeliveryState ofOther) {
+		this.lane.start().handled();
 		this.lane.circuit().pauseOfAll().pause(DOWN);
 		Delivery other = this.lane.submit();
 		Attempt trial = startTrial();
