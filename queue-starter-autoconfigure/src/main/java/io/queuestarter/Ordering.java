@@ -11,8 +11,7 @@ package io.queuestarter;
  * A failing or unreadable record holds its key, and is retried until it succeeds. It is
  * dead-lettered only if code, a setting such as {@code retry.max-attempts} or an operator
  * asks for that, if it kills the process, or before retention would delete a waiting
- * record. Adopted listeners and queues with a {@link QueueDeadLetterListener} have the
- * retry limits of an unordered queue.
+ * record. Adopted listeners have the retry limits of an unordered queue.
  * <p>
  * In a rebalance or shutdown, an instance keeps a partition until its calls have
  * returned, for as long as the group and the shutdown allow. Unsettled records then run

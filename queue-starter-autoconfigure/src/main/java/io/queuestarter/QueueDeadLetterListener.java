@@ -12,8 +12,8 @@ import java.lang.annotation.Target;
  * {@link QueueDeadLetter}, and optionally the payload. The payload parameter must be
  * {@code @Nullable}, because the payload may be unreadable.
  * <p>
- * An ordered queue with such a method dead-letters failing records as an unordered queue
- * does, instead of holding their keys.
+ * In an ordered queue, a failing record holds its key. So the method gets only those that
+ * are rejected, or reach a retry limit that you have set.
  * <p>
  * The method runs in a queue of its own, {@code <id>-letters}, and is retried until it
  * succeeds. The letter stays unresolved, so it can still be merged or purged. Once a

@@ -2,12 +2,13 @@ package io.queuestarter;
 
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
-
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
@@ -16,6 +17,8 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.kafka.core.KafkaTemplate;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.scheduling.annotation.EnableAsync;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.event.TransactionPhase;
@@ -42,11 +45,11 @@ class EventListenerSendTests {
 			"afterCommit", "afterCompletion", "inner, send", "undone");
 
 	@ParameterizedTest
-	@ValueSource(strings = { "none", "record" })
-	void sendsAreCommittedOrTheRecordIsALetter(String inbox) {
+	@CsvSource({ "none, false", "record, false", "none, true" })
+	void sendsAreCommittedOrTheRecordIsALetter(String inbox, boolean isAsync) {
 		String topic = Broker.newTopic("debits", 1);
 		String receipts = Broker.newTopic("receipts", 1, Map.of("max.message.bytes", "10000"));
-		try (QueueApp app = QueueApp.of(Billing.class, Transactions.class)
+		try (QueueApp app = QueueApp.of(Billing.class, Transactions.class, isAsync ? AsyncHandler.class : Handler.class)
 			.with("topic", topic)
 			.with("receipts", receipts)
 			.with("kafka-queue.defaults.inbox", inbox)
@@ -76,10 +79,33 @@ class EventListenerSendTests {
 
 	}
 
+	record Handler(Billing billing) {
+
+		@QueueListener(id = "billing", topics = "${topic}", groupId = "${topic}")
+		void handle(String steps) {
+			this.billing.debit(steps);
+		}
+
+	}
+
+	@EnableAsync
+	static class AsyncHandler {
+
+		@Autowired
+		private Billing billing;
+
+		@Async
+		@QueueListener(id = "billing", topics = "${topic}", groupId = "${topic}")
+		CompletableFuture<Boolean> handle(String steps) {
+			this.billing.debit(steps);
+			return CompletableFuture.completedFuture(true);
+		}
+
+	}
+
 	record Billing(JdbcTransactionManager manager, JdbcTemplate jdbc, KafkaTemplate<Object, Object> kafka,
 			ApplicationEventPublisher events, @Value("${receipts}") String receipts) {
 
-		@QueueListener(id = "billing", topics = "${topic}", groupId = "${topic}")
 		void debit(String steps) {
 			new TransactionTemplate(this.manager).executeWithoutResult((transaction) -> {
 				this.jdbc.update("INSERT INTO debit VALUES (1)");

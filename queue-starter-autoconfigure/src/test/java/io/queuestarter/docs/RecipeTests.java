@@ -29,9 +29,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.yaml.snakeyaml.Yaml;
-
 import org.springframework.dao.DuplicateKeyException;
+import org.yaml.snakeyaml.Yaml;
 
 import io.queuestarter.QueueRegistry;
 import io.queuestarter.QueueRetryException;

@@ -10,7 +10,6 @@ import java.util.stream.IntStream;
 
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
-
 import org.springframework.core.env.Environment;
 
 import io.queuestarter.QueueBusyException;

@@ -207,8 +207,7 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		 * slots. A key can also wait for an asynchronous result or acknowledgment.
 		 * <p>
 		 * The page shows their stacks. Give these calls a timeout. The action
-		 * {@code retry} interrupts a call, {@code skip} frees a key, and restarting the
-		 * application frees keys and slots.
+		 * {@code skip} frees a key, and restarting the application frees keys and slots.
 		 */
 		HANDLERS_STUCK,
 

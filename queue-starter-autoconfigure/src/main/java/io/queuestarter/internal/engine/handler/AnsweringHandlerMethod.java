@@ -13,7 +13,6 @@ import org.apache.kafka.clients.consumer.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-
 import org.springframework.kafka.support.KafkaNull;
 import org.springframework.kafka.support.converter.ConversionException;
 import org.springframework.messaging.Message;

@@ -6,11 +6,12 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 import org.apache.kafka.common.KafkaException;
-
+import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.core.KafkaResourceHolder;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -21,8 +22,7 @@ import io.queuestarter.internal.engine.delivery.attempt.CallSends;
 /**
  * Commits what a transactional {@code KafkaTemplate} sends in the callbacks that follow a
  * transaction of one handler call, such as a {@code @TransactionalEventListener}. A
- * failure counts as a failed {@link CallSends send} of that call. <em>Worker thread
- * only.</em>
+ * failure counts as a failed {@link CallSends send} of that call. <em>Thread-safe.</em>
  */
 /*
  * In those callbacks, Spring still shows the transaction as active. So the template
@@ -37,10 +37,13 @@ public final class LateSends {
 
 	private static final String NAME = "A send after the transaction";
 
-	/** The open transactions of the call, the innermost first. */
-	private final Deque<Open> open = new ArrayDeque<>(2);
+	/**
+	 * The open transactions of a handler's thread, the innermost first. Null if there are
+	 * none.
+	 */
+	private static final ThreadLocal<@Nullable Deque<Open>> OPEN = new ThreadLocal<>();
 
-	LateSends() {
+	private LateSends() {
 	}
 
 	/** Runs before an event listener on any thread. */
@@ -70,14 +73,18 @@ public final class LateSends {
 	 * the synchronization before it calls those.
 	 */
 	private static Optional<Open> ending() {
-		return Optional.ofNullable(TransactionGuard.current())
-			.filter((call) -> !TransactionSynchronizationManager.isSynchronizationActive())
-			.map((call) -> call.lateSends().open.peek());
+		return innermost().filter((any) -> !TransactionSynchronizationManager.isSynchronizationActive());
 	}
 
-	void begun(TransactionExecution transaction) {
-		if (transaction.isNewTransaction()) {
-			this.open.push(new Open(transaction, kafkaTransactions().values(), new HashMap<>()));
+	private static Optional<Open> innermost() {
+		return CallSends.current().map((any) -> OPEN.get()).map(Deque::peek);
+	}
+
+	static void begun(TransactionExecution transaction) {
+		if (transaction.isNewTransaction() && CallSends.current().isPresent()) {
+			Deque<Open> open = Objects.requireNonNullElseGet(OPEN.get(), ArrayDeque::new);
+			open.push(new Open(transaction, kafkaTransactions().values(), new HashMap<>()));
+			OPEN.set(open);
 		}
 	}
 
@@ -85,8 +92,8 @@ public final class LateSends {
 	 * Lets the sends of {@code afterCommit} callbacks commit while their failure still
 	 * reaches the handler. Spring Kafka would commit them later, where it is only logged.
 	 */
-	void beforeCommit(TransactionExecution transaction) {
-		Open innermost = this.open.peek();
+	static void beforeCommit(TransactionExecution transaction) {
+		Open innermost = innermost().orElse(null);
 		if (innermost != null && innermost.transaction == transaction
 				&& TransactionSynchronizationManager.isSynchronizationActive()) {
 			TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
@@ -101,13 +108,20 @@ public final class LateSends {
 	}
 
 	/** Commits what other callbacks than event listeners have left open. */
-	void ended(TransactionExecution transaction) {
+	static void ended(TransactionExecution transaction) {
+		Deque<Open> open = OPEN.get();
+		if (open == null) {
+			return;
+		}
 		// Spring reports no end if a callback before the commit throws a
 		// TransactionException.
-		this.open.removeIf((each) -> each.transaction.isCompleted());
-		Open innermost = this.open.peek();
+		open.removeIf((each) -> each.transaction.isCompleted());
+		Open innermost = open.peek();
 		if (innermost != null && innermost.transaction == transaction) {
-			this.open.pop().unbindOwn().values().forEach(LateSends::commit);
+			open.pop().unbindOwn().values().forEach(LateSends::commit);
+		}
+		if (open.isEmpty()) {
+			OPEN.remove();
 		}
 	}
 

@@ -101,9 +101,7 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 			AfterCommit.begun(transaction);
 			Call call = CURRENT.get();
 			sendsAround(transaction).ifPresent(CallSends::begun);
-			if (call != null) {
-				call.lateSends().begun(transaction);
-			}
+			LateSends.begun(transaction);
 			if (needsRollbackCheck(call, transaction)) {
 				HiddenRollback.watchCurrent();
 			}
@@ -113,9 +111,7 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 	@Override
 	public void beforeCommit(TransactionExecution transaction) {
 		Call call = CURRENT.get();
-		if (call != null) {
-			call.lateSends().beforeCommit(transaction);
-		}
+		LateSends.beforeCommit(transaction);
 		// This may wait, so the timeout is checked afterwards.
 		sendsAround(transaction).ifPresent((sends) -> sends.beforeCommit(transaction));
 		if (call != null && call.isCutOff()) {
@@ -151,13 +147,11 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 	}
 
 	private static void ended(TransactionExecution transaction, boolean committed) {
-		Call call = CURRENT.get();
-		if (call != null) {
-			call.lateSends().ended(transaction);
-		}
+		LateSends.ended(transaction);
 		SendTransaction.resumeAfter(transaction);
 		CallSends.current().ifPresent((sends) -> sends.ended(transaction, committed));
 		AfterCommit.ended(transaction, committed);
+		Call call = CURRENT.get();
 		if (call != null) {
 			call.rolledBackName = committed ? null : transaction.getTransactionName();
 			call.transactionEnded(committed);
@@ -204,16 +198,6 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 
 		/** Worker thread only. */
 		private boolean allowsHiddenRollback;
-
-		/** Worker thread only; null until the first transaction. */
-		private @Nullable LateSends lateSends;
-
-		LateSends lateSends() {
-			if (this.lateSends == null) {
-				this.lateSends = new LateSends();
-			}
-			return this.lateSends;
-		}
 
 		/** Whether all its attempts were ended by a timeout or cancellation. */
 		abstract boolean isCutOff();

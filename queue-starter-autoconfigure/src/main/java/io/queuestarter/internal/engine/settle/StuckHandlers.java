@@ -96,6 +96,12 @@ public final class StuckHandlers implements RecordHolder {
 	 */
 	private final AtomicInteger leaked = new AtomicInteger();
 
+	/**
+	 * The leaked threads that have had their interrupt, and so count towards the maximum.
+	 * Used only by {@link #cancelAndRelease}.
+	 */
+	private long ignoring;
+
 	/** Volatile; written by {@link #cancelAndRelease}. */
 	private volatile @Nullable Blockage blockage;
 
@@ -257,6 +263,7 @@ public final class StuckHandlers implements RecordHolder {
 						attempt);
 			}
 		}
+		this.ignoring = this.cancelled.stream().filter(Cancelled::countsTowardsMaximum).count();
 		this.cancelled.removeIf((handler) -> checkCancelled(handler, nowNanos));
 		for (Cancelled handler : this.cancelled) {
 			if (!handler.isStuck && nowNanos - handler.sinceNanos >= REACTION_NANOS) {
@@ -278,7 +285,7 @@ public final class StuckHandlers implements RecordHolder {
 			.distinct()
 			.count();
 		int released = this.leaked.get();
-		if (released < this.maxLeaked || stuck <= released) {
+		if (this.ignoring < this.maxLeaked || stuck <= released) {
 			return null;
 		}
 		Blockage before = this.blockage;
@@ -309,14 +316,15 @@ public final class StuckHandlers implements RecordHolder {
 			handler.interruptIfPostponed();
 		}
 		boolean isPostponed = attempt.isInterruptPostponed();
-		if (!handler.leaked && handler.graceEnd != null && (isPostponed || this.leaked.get() < this.maxLeaked)
+		if (!handler.leaked && handler.graceEnd != null && (isPostponed || this.ignoring < this.maxLeaked)
 				&& attempt.claimSlot()) {
 			handler.leaked = true;
-			int lost = this.leaked.incrementAndGet();
+			this.leaked.incrementAndGet();
+			this.ignoring += isPostponed ? 0 : 1;
 			this.dispatcher.release(attempt.slot());
 			this.leakLogLimit.warn(LOGGER, "Handler of {} ignored cancellation; its slot was released ({}){}", attempt,
 					isPostponed ? "it is interrupted after five minutes, because its server would work on"
-							: lost + " of " + this.maxLeaked + " allowed",
+							: this.ignoring + " of " + this.maxLeaked + " allowed",
 					handler.holdsKey() ? ". Its key waits until it returns, or until the action skip" : "");
 		}
 		return false;
@@ -466,6 +474,10 @@ public final class StuckHandlers implements RecordHolder {
 				this.attempt.interrupt();
 			}
 			return isPostponed;
+		}
+
+		boolean countsTowardsMaximum() {
+			return this.leaked && !this.attempt.isInterruptPostponed() && !this.attempt.hasLeft();
 		}
 
 		boolean holdsKey() {

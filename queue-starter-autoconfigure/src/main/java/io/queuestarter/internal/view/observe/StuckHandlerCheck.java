@@ -53,7 +53,7 @@ final class StuckHandlerCheck {
 				+ (oldest.hasLeft()
 						? ", whose asynchronous result or acknowledgment is outstanding. Give such work a timeout, and if the handler takes an Acknowledgment, always call acknowledge or nack."
 						: oldest.isInterruptPostponed()
-								? ", which has not returned. It is interrupted five minutes after its cancellation, or by the action retry. Give such calls a timeout."
+								? ", which has not returned. It is interrupted five minutes after its cancellation. Give such calls a timeout."
 								: ", which ignores its interrupt. Give such calls a timeout.")
 				+ " The action skip for that record frees its key, but the call may then overwrite later records.";
 	}

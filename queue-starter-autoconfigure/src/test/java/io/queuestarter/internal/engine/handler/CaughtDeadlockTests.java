@@ -11,7 +11,6 @@ import javax.sql.DataSource;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
-
 import org.springframework.dao.DuplicateKeyException;
 import org.springframework.dao.PessimisticLockingFailureException;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -89,9 +88,7 @@ class CaughtDeadlockTests {
 			JdbcTemplate streaming = new JdbcTemplate(this.database);
 			streaming.setFetchSize(1);
 			streaming.query("SELECT id, REPEAT('x', 100000) FROM account WHERE id <= 2 ORDER BY id FOR UPDATE",
-					(row) -> {
-						this.streamedRows.incrementAndGet();
-					});
+					(row, number) -> this.streamedRows.incrementAndGet());
 		}
 
 		private void loseDeadlock(ThrowingCallable lockSecondAccount) {

@@ -82,6 +82,19 @@ class PostponedInterruptTests {
 	}
 
 	@Test
+	void postponedCallsLeaveTheMaximumToThoseThatIgnoreTheirInterrupt() {
+		start(Thread.ofVirtual(), "postponed");
+		start(Thread.ofPlatform(), "ignoring");
+		start(Thread.ofPlatform(), "one too many");
+
+		this.lane.timeOut();
+		this.lane.pass(Duration.ofSeconds(5));
+
+		assertThat(this.lane.stuckHandlers.leaked()).isEqualTo(2);
+		assertThat(this.lane.stuckHandlers.blockage().slots()).isOne();
+	}
+
+	@Test
 	void cancelledCallThatReturnsNormallyRunsAgain() throws InterruptedException {
 		Call call = start(Thread.ofVirtual(), "a");
 		this.lane.timeOut();

@@ -11,6 +11,7 @@ import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.errors.WakeupException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -87,7 +88,7 @@ final class ConsumedTopics implements PollStep {
 		Set<String> subscribed = this.consumer.subscription();
 		// The topics of a pattern are unknown before the first poll.
 		Collection<List<PartitionInfo>> all = subscribed.isEmpty() ? this.consumer.listTopics(TIMEOUT).values()
-				: subscribed.stream().map((topic) -> this.consumer.partitionsFor(topic, TIMEOUT)).toList();
+				: subscribed.stream().map(this::partitionsOf).toList();
 		Set<TopicPartition> partitions = all.stream()
 			.flatMap(List::stream)
 			.map((info) -> new TopicPartition(info.topic(), info.partition()))
@@ -99,6 +100,16 @@ final class ConsumedTopics implements PollStep {
 			.map(Map.Entry::getKey)
 			.map(TopicPartition::topic)
 			.collect(Collectors.toSet());
+	}
+
+	private List<PartitionInfo> partitionsOf(String topic) {
+		try {
+			return this.consumer.partitionsFor(topic, TIMEOUT);
+		}
+		catch (TopicAuthorizationException ex) {
+			// The poll reports it, and the other topics must start.
+			return List.of();
+		}
 	}
 
 }

@@ -11,7 +11,6 @@ import java.sql.Statement;
 import java.util.Set;
 
 import org.jspecify.annotations.Nullable;
-
 import org.springframework.jdbc.datasource.ConnectionHandle;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.ConnectionProxy;

@@ -133,7 +133,7 @@ public final class Interceptors implements RecordFiltering.Interception, AutoClo
 		}
 	}
 
-	/** Takes the lock. If the attempt times out, its interrupt ends the wait. */
+	/** Waits for the lock, or until the thread is interrupted. */
 	private void awaitTurn() {
 		try {
 			this.lock.lockInterruptibly();
