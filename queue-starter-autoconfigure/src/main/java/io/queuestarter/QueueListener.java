@@ -197,7 +197,8 @@ public @interface QueueListener {
 	 * Number of attempts before a record is dead-lettered; 1 disables retries, except
 	 * during an outage. Property: {@code retry.max-attempts}.
 	 * <p>
-	 * With {@link #ordering()}, there is no default: a failing record holds its key until it succeeds.
+	 * With {@link #ordering()}, there is no default: a failing record holds its key until
+	 * it succeeds.
 	 * @return a number from 1; in an unordered queue, 10 by default
 	 */
 	String maxAttempts() default "";

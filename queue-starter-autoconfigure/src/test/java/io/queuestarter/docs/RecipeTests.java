@@ -111,13 +111,15 @@ class RecipeTests {
 	}
 
 	@Test
-	void changeInConnectsEnvelopeRemovesNoRow() throws IOException {
+	void changeOfAnotherShapeRemovesNoRow() throws IOException {
 		Recipe changes = read("database-changes", "shop.public.customers")
 			.with("kafka-queue.defaults.retry.max-attempts", 1);
 		changes.send("shop.public.customers", "7",
 				"{'schema':{'type':'struct'},'payload':{'op':'u','before':null,'after':{'id':7,'name':'Ada'}}}");
 
-		changes.start().awaitCommit("search-index", "shop.public.customers", 1);
+		changes.send("shop.public.customers", "8", "{'id':8,'name':'Eva'}");
+
+		changes.start().awaitCommit("search-index", "shop.public.customers", 2);
 
 		assertThat(changes.calls()).isEmpty();
 	}

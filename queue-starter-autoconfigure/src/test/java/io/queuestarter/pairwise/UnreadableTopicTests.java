@@ -37,6 +37,21 @@ class UnreadableTopicTests {
 	}
 
 	@Test
+	void tombstoneDoesNotStartTheCountAgain() {
+		start(new Setup());
+		List<Trip> first = sendUnreadable(150);
+		this.world.run(5_000);
+		List<Trip> tombstone = this.world.send(1, (trip, number) -> trip.bytes = 0);
+		this.world.run(5_000);
+		List<Trip> later = sendUnreadable(1_000);
+
+		this.world.run(60_000);
+
+		assertThat(tombstone).allMatch((trip) -> trip.isFinished() && trip.letter == null);
+		assertThat(lettersOf(first) + lettersOf(later)).isBetween(190L, 200L);
+	}
+
+	@Test
 	void operatorGivesUp() {
 		start(new Setup());
 		List<Trip> trips = sendUnreadable(1_000);

@@ -194,6 +194,27 @@ class TypeHeaderTests {
 	}
 
 	@Test
+	void headerOfAnArrayNamesTheElementsOfAList() {
+		String json = "[" + JSON + "]";
+
+		QUEUES.send(record("trip-list", "[Lcom.sender.Refund;", json)).awaitDeadLettered();
+		QUEUES.send(record("trip-list", "[L" + OWN + "Refund;", json)).awaitDeadLettered();
+		for (String type : List.of("[Lcom.sender.Trip;", "[L" + OWN + "Trip;", "[Ljava.lang.Object;",
+				"java.util.ArrayList")) {
+			QUEUES.send(record("trip-list", type, json)).awaitProcessed();
+		}
+
+		assertThat(RECEIVED).hasSize(4).hasOnlyElementsOfType(Trip.class);
+	}
+
+	@Test
+	void emptyHeaderNamesNoType() {
+		QUEUES.send(record("trip", "", JSON)).awaitProcessed();
+
+		assertThat(RECEIVED).singleElement().isInstanceOf(Trip.class);
+	}
+
+	@Test
 	void refusalOfAnUnknownTypeNamesBothSettings() {
 		assertThat(QUEUES.send(record("watched", "com.sender.Refund", JSON)).awaitDeadLettered().exceptionMessage())
 			.contains("spring.json.type.mapping", "com.sender.Refund:" + OWN + "Trip",
@@ -377,6 +398,11 @@ class TypeHeaderTests {
 				properties = "value.deserializer=org.apache.kafka.common.serialization.ByteArrayDeserializer")
 		void anyBytes(Message<?> value) {
 			RECEIVED.add(value.getPayload());
+		}
+
+		@QueueListener(id = "trip-list", topics = "trip-list", groupId = "trip-list", batch = "false")
+		void tripList(List<Trip> value) {
+			RECEIVED.addAll(value);
 		}
 
 		@QueueListener(id = "serializable", topics = "serializable", groupId = "serializable")

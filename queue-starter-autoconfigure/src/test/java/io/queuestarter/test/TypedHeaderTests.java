@@ -148,6 +148,10 @@ class TypedHeaderTests {
 			int      | None
 			int      | true
 			long     | null
+			long     | undefine
+			long     | 2027-1-4
+			int      | 1 50
+			int      | 'N/A '
 			double   | 12d
 			optional | secret
 			customer | secret

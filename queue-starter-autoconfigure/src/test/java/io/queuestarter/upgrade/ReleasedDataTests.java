@@ -90,10 +90,13 @@ class ReleasedDataTests {
 		try (QueueApp app = keys.app().with("repaired", true).start()) {
 			Http http = Http.actuator(app);
 			Map<String, List<Integer>> booked = app.bean(StoredKeys.Accounts.class).booked;
-			assertThat(DeadLetter.await(keys.topic(), 4)).as("the command on a key is carried out during the pause")
-				.map((letter) -> StoredData.StoredRecord.of(letter.record()))
-				.map((letter) -> letter.key() + " " + letter.value())
-				.containsExactly("merged 1", "doomed 1", "doomed 2", "doomed 3");
+			RigService.patiently()
+				.untilAsserted(() -> assertThat(Broker.records(keys.topic() + "-dlq"))
+					.as("the command on a key is carried out during the pause")
+					.map(StoredData.StoredRecord::of)
+					.filteredOn((stored) -> !stored.key().startsWith("kafka_queue-resolved-"))
+					.map((letter) -> letter.key() + " " + letter.value())
+					.containsExactly("merged 1", "doomed 1", "doomed 2", "doomed 3"));
 			assertThat(booked).isEmpty();
 			http.post("queues/" + StoredKeys.ID, Map.of("action", "resume"));
 			RigService.patiently()

@@ -21,6 +21,7 @@ import org.springframework.kafka.config.ConcurrentKafkaListenerContainerFactory;
 import org.springframework.kafka.listener.ContainerProperties;
 import org.springframework.kafka.listener.ContainerProperties.AckMode;
 import org.springframework.kafka.support.converter.RecordMessageConverter;
+import org.springframework.util.ClassUtils;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueListener;
@@ -96,12 +97,17 @@ record IgnoredFactorySettings(ListableBeanFactory beans) {
 		List<String> parts = new ArrayList<>();
 		if (filter != null && queue.annotation().filter().isBlank()
 				&& all.stream().noneMatch((other) -> isNamedBy(other, filter))) {
-			parts.add("filter " + filter.getClass().getName());
+			parts.add("filter " + nameOf(filter));
 		}
 		if (interceptor != null) {
-			parts.add("record interceptor " + interceptor.getClass().getName());
+			parts.add("record interceptor " + nameOf(interceptor));
 		}
 		return parts;
+	}
+
+	private static String nameOf(Object part) {
+		Class<?> type = part.getClass();
+		return ClassUtils.isLambdaClass(type) ? "from " + type.getNestHost().getName() : type.getName();
 	}
 
 	private boolean isNamedBy(QueueDefinition queue, Object filter) {

@@ -14,6 +14,8 @@ final class ReadableTopics {
 
 	private final Set<String> topics = ConcurrentHashMap.newKeySet();
 
+	private final Set<String> withUnreadable = ConcurrentHashMap.newKeySet();
+
 	/**
 	 * Notes a record that has reached its handler. Any deserializer reads a tombstone.
 	 */
@@ -21,6 +23,20 @@ final class ReadableTopics {
 		if (!includeThatOf(attempt) && attempt.record().value() != null) {
 			this.topics.add(attempt.delivery().range().role().source());
 		}
+	}
+
+	/**
+	 * Notes an unreadable record, and returns whether its topic has had a readable one.
+	 */
+	boolean noteUnreadable(Attempt attempt) {
+		this.withUnreadable.add(attempt.delivery().range().role().source());
+		return includeThatOf(attempt);
+	}
+
+	/** Whether the record is a tombstone in a topic whose values were all unreadable. */
+	boolean isTombstoneAmongUnreadable(Attempt attempt) {
+		return !includeThatOf(attempt) && attempt.record().value() == null
+				&& this.withUnreadable.contains(attempt.delivery().range().role().source());
 	}
 
 	boolean includeThatOf(Attempt attempt) {

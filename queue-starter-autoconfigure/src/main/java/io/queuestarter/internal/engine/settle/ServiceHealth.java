@@ -112,9 +112,14 @@ final class ServiceHealth {
 		}
 	}
 
+	/** Whether the success of an attempt must neither prevent nor end a pause. */
+	boolean provesNothing(Attempt attempt) {
+		return this.readableTopics.isTombstoneAmongUnreadable(attempt);
+	}
+
 	/**
-	 * Notes that a filter has dropped the record, which therefore says nothing about the
-	 * service.
+	 * Notes a record that says nothing about the service, such as one that a filter has
+	 * dropped.
 	 */
 	void filtered(Attempt attempt) {
 		attempt.circuit().partialOutage().notCalled(attempt.delivery().tenantOrNull());
@@ -336,7 +341,7 @@ final class ServiceHealth {
 	 */
 	private void noteInBreaker(Attempt attempt, AttemptFailure failure, long nowNanos) {
 		if (failure.isChosenByHandler()
-				|| (failure.kind() == Kind.UNREADABLE && this.readableTopics.includeThatOf(attempt))) {
+				|| (failure.kind() == Kind.UNREADABLE && this.readableTopics.noteUnreadable(attempt))) {
 			return;
 		}
 		// Refusals that have lasted for ten minutes count anew, as an outage.

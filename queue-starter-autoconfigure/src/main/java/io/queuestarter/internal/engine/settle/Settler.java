@@ -135,6 +135,10 @@ public final class Settler implements AttemptResultListener {
 	private void succeeded(Attempt attempt, RecordEvent.Kind kind) {
 		if (attempt.delivery().settle(attempt)) {
 			this.applier.conclude(attempt, () -> {
+				if (this.health.provesNothing(attempt)) {
+					concludeWithoutEvidence(attempt, kind);
+					return;
+				}
 				long now = this.time.nanoTime();
 				OutagePause pause = attempt.outagePause();
 				// The call no longer counts as running, so its circuit must hear of it at
@@ -157,20 +161,22 @@ public final class Settler implements AttemptResultListener {
 		succeeded(attempt, RecordEvent.Kind.DUPLICATE);
 	}
 
-	/**
-	 * Settles a record that a filter has dropped. It has not tested the service, so in an
-	 * outage pause another record is tried at once.
-	 */
 	@Override
 	public void filtered(Attempt attempt) {
 		if (attempt.delivery().settle(attempt)) {
-			this.applier.conclude(attempt, () -> {
-				this.outcomes.acknowledged(attempt, RecordEvent.Kind.FILTERED);
-				attempt.concluded(AttemptOutcome.ACKED, null);
-				this.health.filtered(attempt);
-				this.parkedRecords.inOutage().dispatchNextTrial(attempt.outagePause());
-			});
+			this.applier.conclude(attempt, () -> concludeWithoutEvidence(attempt, RecordEvent.Kind.FILTERED));
 		}
+	}
+
+	/**
+	 * The record has not tested the service, so in an outage pause another is tried at
+	 * once.
+	 */
+	private void concludeWithoutEvidence(Attempt attempt, RecordEvent.Kind kind) {
+		this.outcomes.acknowledged(attempt, kind);
+		attempt.concluded(AttemptOutcome.ACKED, null);
+		this.health.filtered(attempt);
+		this.parkedRecords.inOutage().dispatchNextTrial(attempt.outagePause());
 	}
 
 	@Override

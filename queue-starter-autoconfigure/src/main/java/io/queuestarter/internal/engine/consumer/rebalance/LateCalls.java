@@ -84,13 +84,13 @@ public final class LateCalls {
 						+ "A shutdown waits no longer than spring.lifecycle.timeout-per-shutdown-phase",
 						this.queue.id(), partitions,
 						Duration.ofNanos(Math.min(limit - QUIET_NANOS, longest)).toSeconds(), namesOf(calls));
-			awaitUntil(partitions, start + limit, true);
-			if (callsOf(partitions).isEmpty()) {
+			calls = awaitUntil(partitions, start + limit, true);
+			if (calls.isEmpty() && callsOf(partitions).isEmpty()) {
 				LOGGER.info("Queue '{}' gives up {} after waiting {} ms for their calls", this.queue.id(), partitions,
 						TimeUnit.NANOSECONDS.toMillis(this.time.nanoTime() - start));
 			}
 		}
-		calls = callsOf(partitions);
+		calls = calls.isEmpty() ? callsOf(partitions) : calls;
 		if (!calls.isEmpty()) {
 			LOGGER.error(
 					"Queue '{}' gives up {} although the calls for {} still run, because {}. "
@@ -103,16 +103,21 @@ public final class LateCalls {
 
 	/** Returns the calls that are still worth waiting for. */
 	private List<Attempt> awaitUntil(Set<TopicPartition> partitions, long endNanos, boolean isLong) {
-		while (true) {
-			List<Attempt> calls = callsOf(partitions).stream().filter((call) -> nanosToWaitFor(call) > 0).toList();
-			if (calls.isEmpty() || this.time.nanoTime() - endNanos >= 0 || isSuperseded()) {
-				return calls;
-			}
+		List<Attempt> calls = awaitedCallsOf(partitions);
+		while (!calls.isEmpty() && this.time.nanoTime() - endNanos < 0 && !isSuperseded()) {
 			if (isLong) {
 				this.whileWaiting.run();
 			}
 			this.signal.await(isLong ? SLOW_CHECK_NANOS : Drain.CHECK_NANOS);
+			List<Attempt> left = awaitedCallsOf(partitions);
+			// Closing the queue interrupts its calls, but their servers work on.
+			calls = isSuperseded() ? calls : left;
 		}
+		return calls;
+	}
+
+	private List<Attempt> awaitedCallsOf(Set<TopicPartition> partitions) {
+		return callsOf(partitions).stream().filter((call) -> nanosToWaitFor(call) > 0).toList();
 	}
 
 	private long nanosToWaitFor(Attempt call) {

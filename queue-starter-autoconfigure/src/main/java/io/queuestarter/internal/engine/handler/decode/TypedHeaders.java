@@ -63,10 +63,12 @@ public final class TypedHeaders extends HeaderMethodArgumentResolver {
 	private static final Pattern CONTROL = Pattern.compile("\\p{Cntrl}");
 
 	/**
-	 * What other languages write for a missing or wrong value, in as many bytes as an
-	 * int.
+	 * Text that hardly any binary number resembles: what other languages write for a
+	 * missing or wrong value, a word as long as a {@code long}, or digits with
+	 * separators.
 	 */
-	private static final Pattern WORD = Pattern.compile("(?i)null|none|true");
+	private static final Pattern NO_BINARY = Pattern
+		.compile("(?i:\\s*+(null|none|nil|nan|n/a|true|false)\\s*+)|[A-Za-z][a-z ]{7}|[A-Z ]{8}|\\d[\\d /:-]{3,}");
 
 	private final ConversionService spring;
 
@@ -145,8 +147,10 @@ public final class TypedHeaders extends HeaderMethodArgumentResolver {
 		}
 		boolean isOfValue = cause instanceof IllegalArgumentException || cause instanceof DateTimeException;
 		return new ConversionException(
-				"Header '" + name + "' must be a valid " + type.getTypeName()
-						+ ", but its value does not convert. Send it as text, or take the header as a String or byte[]",
+				"Header '" + name + "' must be a valid " + type.getTypeName() + ", but its value does not convert. "
+						+ (WrittenTimes.isTime(type) ? "Send it in ISO 8601, name its format with @DateTimeFormat"
+								: "Send it as text")
+						+ ", or take the header as a String or byte[]",
 				isOfValue ? null : cause);
 	}
 
@@ -215,7 +219,7 @@ public final class TypedHeaders extends HeaderMethodArgumentResolver {
 	private static boolean isText(byte[] bytes) {
 		String text = new String(bytes, StandardCharsets.ISO_8859_1);
 		return ((bytes.length < Integer.BYTES) ? DIGITS : NUMBER).matcher(text).matches()
-				|| WORD.matcher(text).matches();
+				|| NO_BINARY.matcher(text).matches();
 	}
 
 	private static String textOf(byte[] bytes) {

@@ -94,7 +94,7 @@ final class KnownTypes {
 	/** Returns null if there is neither a header nor a default type. */
 	@Nullable SentType of(Headers headers) {
 		String name = this.settings.usesHeader() ? LenientHeaders.text(headers, TypeMapping.HEADER) : null;
-		if (name == null) {
+		if (name == null || name.isBlank()) {
 			return this.defaultType;
 		}
 		if (name.length() > MAX_NAME_LENGTH) {

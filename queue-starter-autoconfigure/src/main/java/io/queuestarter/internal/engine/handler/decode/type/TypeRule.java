@@ -4,6 +4,7 @@ import java.io.Serializable;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -85,15 +86,18 @@ public final class TypeRule {
 		}
 		Class<?> expected = expectedBy(parameter);
 		Class<?> type = sent.known();
+		// The header of an array also names the elements of a collection.
+		Class<?> fitting = (sent.name().startsWith("[L") && Collection.class.isAssignableFrom(expected))
+				? ResolvableType.forType(parameter).asCollection().getGeneric().toClass().arrayType() : expected;
 		if (type == null) {
 			if (expected == Object.class || expected == Serializable.class) {
 				this.known.warnOfUnknown(sent);
 			}
-			else if (!this.isView && !sent.mayBe(expected) && !takesAnyType(expected)) {
+			else if (!this.isView && !sent.mayBe(fitting) && !takesAnyType(fitting)) {
 				throw new ConversionException("The record's type is '" + Text.printable(sent.name())
 						+ "', which the application does not know, and the handler takes " + expected.getTypeName()
 						+ ". If both are the same, say so in the consumer property " + TypeMapping.PROPERTY + ", as in "
-						+ Text.printable(sent.name()) + ":" + expected.getName() + ". To read records of any type, set "
+						+ Text.printable(sent.name()) + ":" + fitting.getName() + ". To read records of any type, set "
 						+ TypeSettings.USE_HEADERS + "=false", null);
 			}
 		}
@@ -103,7 +107,7 @@ public final class TypeRule {
 		else if (isSubtype(type, expected)) {
 			return reader.read(record, withArgumentsOf(parameter, type), true);
 		}
-		else if (!this.isView && isOther(type, expected) && sent.isSpecific()) {
+		else if (!this.isView && isOther(type, fitting) && sent.isSpecific()) {
 			throw new ConversionException(
 					"The record's type is " + type.getTypeName() + ", but the handler takes " + expected.getTypeName()
 							+ ". Take a common supertype, add a @KafkaHandler method, or skip it with a filter. "
@@ -115,7 +119,8 @@ public final class TypeRule {
 
 	/** With {@code @JsonTypeInfo}, the JSON names the class. */
 	private static boolean takesAnyType(Class<?> expected) {
-		return KnownTypes.isGeneral(expected) || Map.class.isAssignableFrom(expected) || hasTypeInfo(expected);
+		return expected.isArray() ? takesAnyType(expected.componentType())
+				: KnownTypes.isGeneral(expected) || Map.class.isAssignableFrom(expected) || hasTypeInfo(expected);
 	}
 
 	private static boolean hasTypeInfo(Class<?> type) {
