@@ -19,6 +19,7 @@ import java.util.stream.IntStream;
 
 import javax.sql.DataSource;
 
+import ch.qos.logback.classic.Level;
 import com.sun.net.httpserver.HttpServer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -34,6 +35,7 @@ import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Database;
 import io.queuestarter.testkit.Hold;
 import io.queuestarter.testkit.Http;
+import io.queuestarter.testkit.LogLines;
 import io.queuestarter.testkit.QueueApp;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -107,6 +109,23 @@ class ServerWorkTests {
 			stopped.join();
 		}
 		assertThat(this.stored).containsExactly("0", "0", "1", "2", "3");
+	}
+
+	@Test
+	void requestThatOutlastsTheShutdownLimitIsLoggedAsAnError() {
+		QueueApp app = ordered("socket").with(KEYS + "shutdown.drain-timeout", "100ms")
+			.with("spring.lifecycle.timeout-per-shutdown-phase", "4s")
+			.start();
+		try (LogLines errors = LogLines.of("io.queuestarter", Level.ERROR)) {
+			sendVersions();
+			this.firstRequest.awaitArrived(1);
+
+			app.close();
+
+			QueueApp.eventually()
+				.untilAsserted(() -> assertThat(errors.texts(Level.ERROR))
+					.anyMatch((line) -> line.contains(this.topic) && line.contains("may overwrite")));
+		}
 	}
 
 	@Test

@@ -176,7 +176,7 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 			.filter((status) -> !status.outages().isEmpty())
 			.limit(1)
 			.map((status) -> (load.backlog() > 0) ? failing(status.recent()) : new Verdict(Level.WAITING,
-					"A service has failed; the next record will show whether it is back.", null));
+					"Many records have failed; the next one will show whether that is over.", null));
 	}
 
 	/**
