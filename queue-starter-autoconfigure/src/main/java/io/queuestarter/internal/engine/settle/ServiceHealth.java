@@ -238,7 +238,7 @@ final class ServiceHealth {
 		State state = withPause(attempt, (ofLane == State.WELL && hangsForSome) ? State.HANGS_FOR_SOME : ofLane,
 				nowNanos);
 		if (failure.kind() == Kind.UNREADABLE && (state == State.PAUSED || state == State.MAY_PAUSE)
-				&& !this.readableTopics.includeThatOf(attempt)) {
+				&& this.readableTopics.isUnproven(attempt)) {
 			state = State.NOTHING_READABLE;
 		}
 		return new Evidence(state, scope, cause, Duration.ofNanos(downNanos), hangingKeys, keys);
@@ -341,7 +341,7 @@ final class ServiceHealth {
 	 */
 	private void noteInBreaker(Attempt attempt, AttemptFailure failure, long nowNanos) {
 		if (failure.isChosenByHandler()
-				|| (failure.kind() == Kind.UNREADABLE && this.readableTopics.noteUnreadable(attempt))) {
+				|| (failure.kind() == Kind.UNREADABLE && !this.readableTopics.suspect(attempt))) {
 			return;
 		}
 		// Refusals that have lasted for ten minutes count anew, as an outage.
