@@ -279,6 +279,9 @@ final class Handler {
 		if (this.instance.isGone) {
 			return null;
 		}
+		if (!run.trip().isUnreadable) {
+			run.attempt().called();
+		}
 		Exception error = failure(run.trip());
 		if (error != null) {
 			run.trip().hasFailed |= !(error instanceof IOException) || run.trip().looksLikeOutage;

@@ -32,6 +32,9 @@ class OutageOrBadDataTests {
 			.with("retry.max-attempts", ordering.equals("unordered") ? 10 : 1)
 			.start();
 		world.step = 1;
+		// Without a readable record, the queue would pause; see UnreadableTopicTests.
+		world.send(1, (trip, number) -> trip.key = "first");
+		world.finish(1_000);
 		List<Trip> bad = world.send(Effort.of(1_000, 30_000), (trip, number) -> trip.isUnreadable = true);
 		List<Trip> good = world.send(20, (trip, number) -> trip.key = "card" + number);
 
