@@ -198,7 +198,7 @@ class BatchHandlerTests {
 			assertThat(letter.attempts()).isOne();
 			assertThat(app.bean(FailingWhole.class).batches).containsExactlyInAnyOrder(List.of("a", "bad", "b"),
 					List.of("a"), List.of("bad"), List.of("b"));
-			assertThat(Broker.records(topic + "-dlq")).hasSize(1);
+			assertThat(Broker.letters(topic + "-dlq")).hasSize(1);
 		}
 	}
 

@@ -119,7 +119,7 @@ class DeadLetterSizeTests {
 			QueueApp.eventually()
 				.untilAsserted(() -> assertThat(app.queue("size").findings().all())
 					.anyMatch((finding) -> finding.text().contains("cleanup.policy=delete")));
-			assertThat(Broker.records(topic + "-dlq")).isEmpty();
+			assertThat(Broker.letters(topic + "-dlq")).isEmpty();
 			assertThat(Broker.committedOffset("size", topic, 0)).isLessThan(1);
 
 			Broker.await(Broker.admin()

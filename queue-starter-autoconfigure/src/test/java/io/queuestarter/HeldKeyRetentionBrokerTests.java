@@ -6,8 +6,11 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -44,6 +47,28 @@ class HeldKeyRetentionBrokerTests {
 			assertThat(letter.reason()).isEqualTo("retention");
 			QueueApp.eventually().untilAsserted(() -> assertThat(booked).containsExactly("2", "null"));
 			Charges.awaitFinding(app, "RETENTION", "its " + setting + " is " + value);
+		}
+	}
+
+	/** Each record has its own transaction, and so a marker that is about as large. */
+	@Test
+	@Variant(of = "HeldKeyRetentionTests#heldRecordBecomesALetterBeforeItsDeletionAndItsFollowersRun")
+	void markersOfTransactionsCountTowardsTheSize() {
+		String topic = Broker.newTopic("markers", 1, Map.of("retention.bytes", "30000"));
+		try (QueueApp app = QueueApp.of(Accounts.class).with("topic", topic).start();
+				KafkaProducer<String, String> producer = new KafkaProducer<>(Map.of("bootstrap.servers",
+						Broker.bootstrap(), "transactional.id", topic, "retry.backoff.ms", 5), new StringSerializer(),
+						new StringSerializer())) {
+			Broker.send(topic, "a", "bad");
+			producer.initTransactions();
+			for (int number = 0; number < 190; number++) {
+				producer.beginTransaction();
+				producer.send(new ProducerRecord<>(topic, "b", "1"));
+				producer.commitTransaction();
+			}
+
+			assertThat(DeadLetter.awaitOne(topic).reason()).isEqualTo("retention");
+			Charges.awaitFinding(app, "RETENTION", "retention.bytes");
 		}
 	}
 

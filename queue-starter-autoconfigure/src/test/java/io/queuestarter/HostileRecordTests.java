@@ -75,7 +75,7 @@ class HostileRecordTests {
 				.filter((line) -> line.startsWith("handled "))
 				.map((line) -> line.substring("handled ".length()))
 				.collect(Collectors.toCollection(TreeSet::new));
-			Map<String, String> deadLettered = Broker.records(topic + "-dlq")
+			Map<String, String> deadLettered = Broker.letters(topic + "-dlq")
 				.stream()
 				.map(DeadLetter::new)
 				.collect(Collectors.toMap((letter) -> letter.text(NUMBER),

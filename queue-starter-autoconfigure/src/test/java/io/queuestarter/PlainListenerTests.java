@@ -55,7 +55,7 @@ class PlainListenerTests {
 			assertThat(properties(registry, "plain").getContainerProperties().getAckMode()).isEqualTo(AckMode.RECORD);
 			assertThat(properties(registry, "queued").getContainerProperties().getAckMode()).isEqualTo(AckMode.MANUAL);
 			assertThat(app.bean(CountingErrorHandler.class).calls).hasValue(0);
-			assertThat(Broker.records(topic + "-dlq")).hasSize(1);
+			assertThat(Broker.letters(topic + "-dlq")).hasSize(1);
 		}
 	}
 

@@ -39,7 +39,7 @@ class TombstoneTests {
 				.isEqualTo(Map.of("strict Trip[cents=5]", 20, "nullable Trip[cents=5]", 20, "nullable null", 300,
 						"payload Trip[cents=5]", 20, "payload null", 300));
 			assertThat(app.bean(NullableHandler.class).getValues()).filteredOn(Objects::isNull).hasSize(300);
-			assertThat(Broker.records(topic + "-dlq")).hasSize(300).allMatch((letter) -> letter.value() == null);
+			assertThat(Broker.letters(topic + "-dlq")).hasSize(300).allMatch((letter) -> letter.value() == null);
 		}
 	}
 

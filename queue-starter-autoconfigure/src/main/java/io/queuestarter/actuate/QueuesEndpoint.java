@@ -2,6 +2,7 @@ package io.queuestarter.actuate;
 
 import java.lang.management.ManagementFactory;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.IntStream;
 
 import org.springframework.boot.actuate.endpoint.Access;
@@ -34,6 +35,7 @@ import io.queuestarter.internal.actuate.content.ContentView;
 import io.queuestarter.internal.actuate.content.GroupContents;
 import io.queuestarter.internal.actuate.content.TenantNames;
 import io.queuestarter.internal.actuate.content.TypedKey;
+import io.queuestarter.internal.actuate.content.UnseenTenant;
 import io.queuestarter.internal.actuate.guard.NotOnCloudFoundry;
 import io.queuestarter.internal.actuate.guard.OperationGuard;
 import io.queuestarter.internal.actuate.guard.PayloadAccess;
@@ -44,6 +46,7 @@ import io.queuestarter.internal.control.browse.DeadLetterBrowser;
 import io.queuestarter.internal.control.browse.scan.RecordLookup;
 import io.queuestarter.internal.control.browse.search.ContentReader;
 import io.queuestarter.internal.control.browse.search.InvalidParameterException;
+import io.queuestarter.internal.control.commands.TenantCommand;
 import io.queuestarter.internal.control.topics.GroupPartition;
 import io.queuestarter.internal.engine.consumer.snapshot.KeyPlace;
 import io.queuestarter.internal.engine.consumer.snapshot.KeyQuestion;
@@ -287,7 +290,12 @@ public class QueuesEndpoint {
 				DeadLetterActions.nameOf(securityContext));
 
 		if (tenant != null || (action != null && TenantActions.NAMES.contains(action))) {
-			return withDetail(queue, this.tenantActions.execute(queue, action, tenant, planId, request));
+			WebEndpointResponse<CommandResult> result = this.tenantActions.execute(queue, action, tenant, planId,
+					request);
+			boolean begins = !StringUtils.hasText(planId) && TenantActions.beginsSomething(action);
+			return withDetail(queue, (tenant != null && begins)
+					? new WebEndpointResponse<>(checked(queue, tenant, Objects.requireNonNull(result.getBody())))
+					: result);
 		}
 		if (action != null && KeyActions.NAMES.contains(action)) {
 			return withDetail(queue, this.keyActions.execute(queue, action, planId, request,
@@ -327,7 +335,17 @@ public class QueuesEndpoint {
 				DeadLetterActions.nameOf(securityContext));
 		CommandResult result = (tenant != null) ? this.tenantActions.changeRate(queue, setting, tenant, value, request)
 				: this.commands.changeLimit(queue, setting, value, request);
-		return new WebEndpointResponse<>(detail(queue, null, result));
+		boolean begins = !QueueCommands.CONFIGURED.equalsIgnoreCase(Objects.toString(value, "").trim());
+		return new WebEndpointResponse<>(
+				detail(queue, null, (tenant != null && begins) ? checked(queue, tenant, result) : result));
+	}
+
+	/** A command may name a tenant in advance, but more often the name is wrong. */
+	private CommandResult checked(Queue queue, String tenant, CommandResult result) {
+		GroupContents contents = contentsOnAll(queue,
+				this.access.contents(queue, OperationGuard.currentUser(), MAX_CONTENT_LENGTH));
+		return new CommandResult(result.carriedOut(),
+				UnseenTenant.warning(TenantCommand.nameOf(tenant), contents) + result.detail(), result.plan());
 	}
 
 	private QueueDetail detail(Queue queue, @Nullable List<GroupPartition> partitions,

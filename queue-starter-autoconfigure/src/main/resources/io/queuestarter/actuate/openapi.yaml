@@ -1097,11 +1097,12 @@ components:
       description: Expected result of a job
       x-java: DeadLetterActions.Counts
       type: object
-      required: [matched, toMove, notDeleted, scanned, toScan, complete, perException, perTarget, old, skipped, estimated, obstacles, unseenByListener]
+      required: [matched, toMove, notDeleted, keptFrom, scanned, toScan, complete, perException, perTarget, old, skipped, estimated, obstacles, unseenByListener, earlierLetters, laterLetters]
       properties:
         matched: { type: integer, format: int64, x-right: write, description: Unresolved dead letters that match the filter }
         toMove: { type: integer, format: int64, x-right: write, description: How many of them the job merges or purges }
-        notDeleted: { type: integer, format: int64, x-right: write, description: "How many letters a purge of all only marks as resolved, because letters of other queues come before them" }
+        notDeleted: { type: integer, format: int64, x-right: write, description: "How many letters a purge of all only marks as resolved, because letters of others come before them" }
+        keptFrom: { type: object, additionalProperties: { type: integer, format: int64 }, x-right: write, description: "By partition, the offset at which a purge of all stops deleting" }
         scanned: { type: integer, format: int64, x-right: write, description: Dead letters read }
         toScan: { type: integer, format: int64, x-right: write, description: Number of records to read in total }
         complete: { type: boolean, x-right: write, description: "Whether all dead letters were read; if not, the counts and the job cover only these" }
@@ -1112,6 +1113,8 @@ components:
         estimated: { type: [string, 'null'], format: duration, x-right: write, description: "Duration at the requested rate, or null without a rate" }
         obstacles: { type: object, additionalProperties: { type: string }, x-right: write, description: "What prevents records from being deleted, by partition" }
         unseenByListener: { type: integer, format: int64, x-right: write, description: "Letters that a purge of all would wait for, because the dead-letter listener has not finished them" }
+        earlierLetters: { type: array, items: { type: string }, x-right: write, description: "Letters outside the job that must run before those that it leaves out as `earlier_letter`; up to 100, in the form of the filter `offsets`" }
+        laterLetters: { type: array, items: { type: string }, x-right: write, description: The letters that it leaves out for these }
     Started:
       description: Response to a started job
       x-java: DeadLetterActions.Started
@@ -1124,7 +1127,7 @@ components:
       description: Snapshot of a job
       x-java: JobView
       type: object
-      required: [id, queue, action, status, by, reason, filter, target, edited, rate, max, instance, created, started, ended, snapshotEnd, position, toScan, scanned, planned, finished, moved, notDeleted, failedAgain, skipped, skippedLetters, failed, inFlight, ratePerSecond, eta, waitsFor, lastError]
+      required: [id, queue, action, status, by, reason, filter, target, edited, rate, max, instance, created, started, ended, snapshotEnd, position, toScan, scanned, planned, finished, moved, notDeleted, keptFrom, failedAgain, skipped, skippedLetters, failed, inFlight, ratePerSecond, eta, waitsFor, lastError]
       properties:
         id: { type: string, x-right: read }
         queue: { type: string, x-right: read, description: Id of the queue }
@@ -1148,7 +1151,8 @@ components:
         planned: { type: [integer, 'null'], format: int64, x-right: read, description: "Number of dead letters to move, or null until they are counted" }
         finished: { type: [integer, 'null'], format: int64, x-right: read, description: "How many of `planned` the job is through with, also without success; null for a job of an earlier version" }
         moved: { type: integer, format: int64, x-right: read, description: "Number of dead letters processed, written to a topic or purged" }
-        notDeleted: { type: integer, format: int64, x-right: read, description: "How many letters a purge of all only marks as resolved, because letters of other queues come before them" }
+        notDeleted: { type: integer, format: int64, x-right: read, description: "How many letters a purge of all only marks as resolved, because letters of others come before them" }
+        keptFrom: { type: object, additionalProperties: { type: integer, format: int64 }, x-right: read, description: "By partition, the offset at which a purge of all stops deleting" }
         failedAgain: { type: integer, format: int64, x-right: read, description: "How many of `moved` failed again and were dead-lettered anew" }
         skipped: { type: object, additionalProperties: { type: integer, format: int64 }, x-right: read, description: "Number of matching dead letters that were skipped, by reason" }
         skippedLetters: { type: array, items: { $ref: '#/components/schemas/SkippedLetter' }, x-right: read, description: The first 100 skipped or failed dead letters }

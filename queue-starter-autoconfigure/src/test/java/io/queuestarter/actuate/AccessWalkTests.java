@@ -309,7 +309,7 @@ class AccessWalkTests {
 	private List<Object> state() {
 		Commands commands = QueueControl.of(this.app.queue("cards")).commands();
 		List<Object> state = new ArrayList<>(
-				List.of(cards().audited.get(), cards().calls.get(), Broker.records(this.refunds + "-dlq").size(),
+				List.of(cards().audited.get(), cards().calls.get(), Broker.letters(this.refunds + "-dlq").size(),
 						commands.pauses(), commands.limits(), commands.ofTenants()));
 		jmx("queuejobs", "list").get("jobs").forEach((each) -> state.add(each.get("id") + " " + each.get("status")));
 		return state;

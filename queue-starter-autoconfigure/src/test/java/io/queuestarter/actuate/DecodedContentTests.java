@@ -106,7 +106,7 @@ class DecodedContentTests {
 			}
 			assertThat(ops.runJob("notes", Map.of("action", "merge", "contains", AvroShop.CARD))).isZero();
 			assertThat(ops.get("queuejobs").at("/jobs/0/filter/contains")).isEqualTo("****");
-			assertThat(Broker.records(this.topic + "-dlq").get(0).headers()).extracting(Header::key)
+			assertThat(Broker.letters(this.topic + "-dlq").get(0).headers()).extracting(Header::key)
 				.contains(KafkaHeaders.DLT_EXCEPTION_FQCN)
 				.doesNotContain(KafkaHeaders.DLT_EXCEPTION_MESSAGE, KafkaHeaders.DLT_EXCEPTION_STACKTRACE);
 		}

@@ -71,7 +71,7 @@ class LaneLettersTests {
 					post(http, "action", "purge", "lane", "prod", "dryRun", false, "confirm", topic + "-dlq"));
 			assertThat(purge.moved()).isEqualTo(2);
 			assertThat(http.get("queuedlq/lanes").at("/matched")).isEqualTo("0");
-			assertThat(Broker.records(topic + "-dlq")).as("marked, not deleted").hasSize(4);
+			assertThat(Broker.letters(topic + "-dlq")).as("marked, not deleted").hasSize(4);
 		}
 	}
 

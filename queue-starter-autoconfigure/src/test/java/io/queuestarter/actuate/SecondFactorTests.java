@@ -6,15 +6,21 @@ import java.util.stream.Stream;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.springframework.beans.factory.annotation.Value;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.security.access.hierarchicalroles.RoleHierarchyImpl;
 import org.springframework.security.authentication.AuthenticationManager;
 import org.springframework.security.authentication.ReactiveAuthenticationManager;
 import org.springframework.security.authentication.UsernamePasswordAuthenticationToken;
+import org.springframework.security.authorization.AllRequiredFactorsAuthorizationManager;
+import org.springframework.security.authorization.AuthorityAuthorizationManager;
 import org.springframework.security.authorization.AuthorizationDecision;
+import org.springframework.security.authorization.AuthorizationManager;
 import org.springframework.security.authorization.AuthorizationManagerFactories;
 import org.springframework.security.authorization.AuthorizationManagerFactory;
+import org.springframework.security.authorization.AuthorizationManagers;
 import org.springframework.security.authorization.DefaultAuthorizationManagerFactory;
 import org.springframework.security.config.Customizer;
 import org.springframework.security.config.annotation.authorization.EnableMultiFactorAuthentication;
@@ -23,10 +29,12 @@ import org.springframework.security.core.GrantedAuthority;
 import org.springframework.security.core.authority.FactorGrantedAuthority;
 import org.springframework.security.core.authority.SimpleGrantedAuthority;
 import org.springframework.security.web.SecurityFilterChain;
+import org.springframework.security.web.access.expression.WebExpressionAuthorizationManager;
 import org.springframework.security.web.access.intercept.RequestAuthorizationContext;
 import reactor.core.publisher.Mono;
 
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Checkout;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.QueueApp;
@@ -65,6 +73,14 @@ class SecondFactorTests {
 	@Variant(of = "passwordAloneAllowsNothing")
 	void factorThatOnlyTheReplacedRuleRequiresIsStillRequired() {
 		try (QueueApp app = app(OnlyForActuator.class).start()) {
+			requireBothFactors(Http.actuator(app));
+		}
+	}
+
+	@ParameterizedTest
+	@Cases(value = "anyOf", variants = { "anyOfAuthorities", "roleFirst", "expression", "lambda" })
+	void factorIsRequiredInAnyFormOfRule(String form) {
+		try (QueueApp app = app(AnyForm.class).with("form", form).start()) {
 			requireBothFactors(Http.actuator(app));
 		}
 	}
@@ -170,6 +186,37 @@ class SecondFactorTests {
 					.access(both.hasRole("ADMIN"))
 					.anyRequest()
 					.permitAll())
+				.build();
+		}
+
+	}
+
+	static class AnyForm {
+
+		@Bean
+		SecurityFilterChain chain(HttpSecurity http, @Value("${form}") String form) {
+			AuthorizationManager<RequestAuthorizationContext> second = AuthorizationManagers.anyOf(
+					AuthorityAuthorizationManager.hasAuthority(CODE),
+					AuthorityAuthorizationManager.hasAuthority(FactorGrantedAuthority.WEBAUTHN_AUTHORITY));
+			AuthorizationManager<RequestAuthorizationContext> rule = switch (form) {
+				case "anyOf" -> AuthorizationManagers.anyOf(
+						AllRequiredFactorsAuthorizationManager.<RequestAuthorizationContext>builder()
+							.requireFactor((factor) -> factor.ottAuthority())
+							.build(),
+						AllRequiredFactorsAuthorizationManager.<RequestAuthorizationContext>builder()
+							.requireFactor((factor) -> factor.webauthnAuthority())
+							.build());
+				case "anyOfAuthorities" -> second;
+				case "roleFirst" -> AuthorizationManagers.allOf(AuthorityAuthorizationManager.hasRole("ADMIN"), second);
+				case "expression" ->
+					new WebExpressionAuthorizationManager("hasRole('ADMIN') and hasAuthority('" + CODE + "')");
+				default -> (user, request) -> new AuthorizationDecision(
+						user.get().getAuthorities().stream().anyMatch((each) -> CODE.equals(each.getAuthority())));
+			};
+			return http.httpBasic(Customizer.withDefaults())
+				.authenticationManager(USERS)
+				.authorizeHttpRequests(
+						(requests) -> requests.requestMatchers("/actuator/**").access(rule).anyRequest().permitAll())
 				.build();
 		}
 

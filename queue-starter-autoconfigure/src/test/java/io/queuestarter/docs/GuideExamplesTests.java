@@ -163,7 +163,7 @@ class GuideExamplesTests {
 		long offset = template.send(topic, TRIP).join().offset();
 		if (queue.settings().properties().delay().isZero()) {
 			QueueApp.eventually().until(() -> Broker.committedOffset(queue.group(), topic, 0) > offset);
-			assertThat(Broker.records(topic + "-dlq"))
+			assertThat(Broker.letters(topic + "-dlq"))
 				.noneMatch((letter) -> new DeadLetter(letter).originalOffset() == offset);
 		}
 		else {

@@ -90,7 +90,7 @@ class QueuePerProviderTests {
 
 		assertThat(this.charged).isEqualTo(
 				IntStream.range(0, RECORDS).boxed().collect(Collectors.groupingBy(QueuePerProviderTests::account)));
-		assertThat(Broker.records(this.topic + "-dlq")).isEmpty();
+		assertThat(Broker.letters(this.topic + "-dlq")).isEmpty();
 	}
 
 	/** Account 0 is with Visa, 1 has no header, and 2 has a header without a value. */

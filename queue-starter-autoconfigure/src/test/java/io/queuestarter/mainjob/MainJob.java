@@ -117,7 +117,7 @@ final class MainJob {
 	}
 
 	private Stream<ConsumerRecord<byte[], byte[]>> letters(String kind) {
-		return Broker.records(this.topic + "-dlq")
+		return Broker.letters(this.topic + "-dlq")
 			.stream()
 			.filter((letter) -> new String(letter.value(), StandardCharsets.UTF_8).contains(kind));
 	}

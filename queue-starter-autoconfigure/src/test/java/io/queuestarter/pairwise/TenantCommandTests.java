@@ -67,6 +67,30 @@ class TenantCommandTests {
 				&& new String(report.value(), StandardCharsets.UTF_8).contains("acme"));
 	}
 
+	@ParameterizedTest
+	@CsvSource({ "false, false", "true, false", "false, true" })
+	void reportsNameATenantThatIsDownOnlyIfTheyMayHaveMessages(boolean isCircuitKey, boolean hasMessages) {
+		Setup setup = withTenants().with("reports.exception-messages", hasMessages);
+		start(isCircuitKey ? setup.with("circuit-breaker.key-header", "tenant") : setup);
+		this.world.isWatched = false;
+		this.world.down.add("acme");
+		for (int second = 0; second < 20; second++) {
+			send(20, "acme");
+			send(2, "globex");
+			this.world.run(1_000);
+		}
+
+		Instance instance = this.world.instances.getFirst();
+		assertThat(instance.reports.of(instance.queue).fresh().getFirst().status().outages())
+			.containsExactly("billing.acme");
+		assertThat(
+				this.world.kafka.records(World.REPORTS)
+					.stream()
+					.anyMatch((report) -> report.value() != null
+							&& new String(report.value(), StandardCharsets.UTF_8).contains("acme")))
+			.isEqualTo(hasMessages);
+	}
+
 	@Test
 	void rateOutlastsAPauseAndEndsWhenItIsReset() {
 		start(withTenants());

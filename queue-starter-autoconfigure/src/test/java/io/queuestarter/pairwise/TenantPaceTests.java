@@ -290,7 +290,7 @@ class TenantPaceTests {
 
 	@Test
 	@Tag("slow")
-	void findingNamesTheHeldTenantsThatStopASidePartition() {
+	void findingNamesTheHeldBacklogsThatStopASidePartition() {
 		start(this.setup.withReports().with("dispatch.tenant-rate", "1/h"));
 		this.world.send(100 * 150, (trip, number) -> trip.tenant = "slow" + number / 150);
 		this.world.run(15_000);

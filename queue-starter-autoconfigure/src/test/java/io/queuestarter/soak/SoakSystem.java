@@ -147,7 +147,7 @@ final class SoakSystem implements AutoCloseable {
 		List<String> letters = new ArrayList<>();
 		for (String queue : Workload.QUEUES) {
 			if (topics.contains(queue + "-dlq")) {
-				Broker.records(bootstrap(), queue + "-dlq")
+				Broker.letters(bootstrap(), queue + "-dlq")
 					.stream()
 					.filter((record) -> record.headers().lastHeader("kafka_queue-resolved") == null)
 					.forEach((letter) -> letters.add(queue + " " + new String(letter.value(), StandardCharsets.UTF_8)));

@@ -284,6 +284,16 @@ public final class Broker {
 		return records(bootstrap(), topic);
 	}
 
+	/** The records of a dead-letter topic, without the notes. */
+	public static List<ConsumerRecord<byte[], byte[]>> letters(String topic) {
+		return letters(bootstrap(), topic);
+	}
+
+	/** The records of a dead-letter topic on the given broker, without the notes. */
+	public static List<ConsumerRecord<byte[], byte[]>> letters(String bootstrap, String topic) {
+		return records(bootstrap, topic).stream().filter((record) -> !new DeadLetter(record).isNote()).toList();
+	}
+
 	/** All records of a topic on the given broker, up to its current end. */
 	public static List<ConsumerRecord<byte[], byte[]>> records(String bootstrap, String topic) {
 		Map<String, Object> config = new HashMap<>();

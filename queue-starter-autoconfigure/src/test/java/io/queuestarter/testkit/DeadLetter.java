@@ -27,10 +27,12 @@ public record DeadLetter(ConsumerRecord<byte[], byte[]> record) {
 		return awaitIn(source + "-dlq", count);
 	}
 
-	/** Waits until a topic holds so many records. */
+	/** Waits until a topic holds so many letters. */
 	public static List<DeadLetter> awaitIn(String topic, int count) {
-		QueueApp.eventually().ignoreExceptions().until(() -> count(topic) >= count);
-		return Broker.records(topic).stream().map(DeadLetter::new).toList();
+		QueueApp.eventually()
+			.ignoreExceptions()
+			.until(() -> count(topic) >= count && Broker.letters(topic).size() >= count);
+		return Broker.letters(topic).stream().map(DeadLetter::new).toList();
 	}
 
 	/** Waits until a topic holds one record, and fails if it holds more. */
@@ -51,6 +53,12 @@ public record DeadLetter(ConsumerRecord<byte[], byte[]> record) {
 				.offset();
 		}
 		return count;
+	}
+
+	/** Whether the record is no letter, but says what has become of letters. */
+	public boolean isNote() {
+		return this.record.headers().lastHeader("kafka_queue-resolved") != null
+				&& this.record.headers().lastHeader(KafkaHeaders.DLT_ORIGINAL_TOPIC) == null;
 	}
 
 	/** Value as text. */

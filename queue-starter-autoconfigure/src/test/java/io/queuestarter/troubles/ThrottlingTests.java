@@ -30,7 +30,7 @@ class ThrottlingTests {
 			QueueApp.eventually().until(() -> Broker.committedOffset(topic, topic, 0) == 1);
 
 			assertThat(app.bean(Handler.class).attempts).containsExactly(1, 2, 3, 4, 5, 6, 7, 8, 9, 10);
-			assertThat(Broker.records(topic + "-dlq")).hasSize(1);
+			assertThat(Broker.letters(topic + "-dlq")).hasSize(1);
 			QueueApp.eventually().until(() -> app.queue("throttled").figures().limit() < 250);
 		}
 	}

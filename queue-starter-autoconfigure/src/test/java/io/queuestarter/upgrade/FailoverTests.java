@@ -66,7 +66,7 @@ class FailoverTests {
 		try (QueueApp app = start(this.mirror.bootstrap())) {
 			awaitCharges("moved", "scheduled", "done", "outbox");
 			assertThat(Charges.findings(app)).isEmpty();
-			assertThat(Broker.records(this.mirror.bootstrap(), this.topic + "-dlq")).isNotEmpty();
+			assertThat(Broker.letters(this.mirror.bootstrap(), this.topic + "-dlq")).isNotEmpty();
 		}
 		assertThat(fromGuide("topics")).accepts(this.topic + "-dlq", this.topic + "-charges-retry-scheduled")
 			.rejects("queue-reports-" + this.topic);

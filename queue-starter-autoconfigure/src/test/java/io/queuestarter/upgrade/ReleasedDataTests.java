@@ -91,7 +91,7 @@ class ReleasedDataTests {
 			Http http = Http.actuator(app);
 			Map<String, List<Integer>> booked = app.bean(StoredKeys.Accounts.class).booked;
 			RigService.patiently()
-				.untilAsserted(() -> assertThat(Broker.records(keys.topic() + "-dlq"))
+				.untilAsserted(() -> assertThat(Broker.letters(keys.topic() + "-dlq"))
 					.as("the command on a key is carried out during the pause")
 					.map(StoredData.StoredRecord::of)
 					.filteredOn((stored) -> !stored.key().startsWith("kafka_queue-resolved-"))
@@ -148,7 +148,7 @@ class ReleasedDataTests {
 					Http.Answer found = Http.actuator(app).get("queuesearch/billing?key=" + key);
 					assertThat(found.at("/records/0/outcome/mayHaveRun")).as(found.body()).isEqualTo(mayHaveRun);
 				}));
-			assertThat(Broker.records(ages.topic() + "-dlq"))
+			assertThat(Broker.letters(ages.topic() + "-dlq"))
 				.map((letter) -> new String(letter.headers().lastHeader(KafkaHeaders.DLT_EXCEPTION_MESSAGE).value(),
 						StandardCharsets.UTF_8)
 					.contains("may have run"))

@@ -195,13 +195,6 @@ public final class QueueControl implements QueueEvents {
 	}
 
 	/**
-	 * The dead-letter topics that this queue shares with another queue of this instance.
-	 */
-	public Set<String> sharedDeadLetterTopics() {
-		return this.catalog.sharedDeadLetterTopics(this.queue);
-	}
-
-	/**
 	 * Closes a queue that has stopped or never started, while the application keeps
 	 * running.
 	 */

@@ -11,8 +11,10 @@ const ACTIONS = { merge: ['Retry', 'retried'], replay: ['Replay', 'replayed'], p
 
 /** @type {Record<string, string>} */
 const STAYS = { superseded: 'superseded by a later record of the same key, or too old to rule that out',
+  earlier_letter: 'an earlier dead letter of the same key can still be retried, and must run first',
+  partial_commit: 'the handler has committed a part of its work, which a retry would repeat. To retry one anyway, select it',
   max_merges: 'the limit of retries and replays is reached (kafka-queue.dlq.max-merges)',
-  no_value: 'the payload was too large to keep. Supply it with "Edit and replay"', refused: 'scheduled for later, or of a lane that is not served here',
+  no_value: 'the payload was too large to keep. Supply it with "Edit and replay"', refused: 'scheduled for later, or of a lane or partition that only another instance can run',
   no_origin: 'the headers name no source topic', foreign_origin: 'this queue does not read the source topic', unreadable: 'written by a later version',
   not_compared: 'their key or payload cannot be decoded, so the filter may have missed a match', masked: 'their visible text does not match, and the masked part is not compared' };
 
@@ -21,6 +23,14 @@ export const whyStays = (reason) => STAYS[reason] ?? plain(reason);
 
 /** @param {Record<string, number>} skipped */
 export const staying = (skipped) => Object.entries(skipped).map(([why, how]) => h('p', { className: 'bad' }, `${number(how)} left as before: ${whyStays(why)}.`));
+
+/**
+ * @param {number} notDeleted
+ * @param {Record<string, number>} keptFrom
+ */
+export const kept = (notDeleted, keptFrom) => Object.keys(keptFrom).length > 0 && h('p', {},
+  `Erasing stops at ${Object.entries(keptFrom).map(([partition, offset]) => `${partition}@${offset}`).join(', ')}, which may belong to another queue or program.`,
+  notDeleted > 0 && ` So ${number(notDeleted)} of them are only marked as resolved.`);
 
 /** @param {string} action */
 export const nameOf = (action) => ACTIONS[plain(action)]?.[0] ?? plain(action);
@@ -81,7 +91,7 @@ async function panel({ job, chosen = lettersOf(job), atEnd }) {
   return h('div', { id: 'job-' + id, className: 'panel job' }, h('p', {}, h('strong', {}, `${nameOf(action)} (${chosen})`), by && ', by ' + by), !ended && progressOf(job),
     h('p', {}, h('a', { href: '#/jobs' }, 'Job ' + id), ` is ${plain(status)}: `, await resultOf(job), '.', waitsFor && ` It waits for: ${inPageWords(waitsFor)}.`),
     status === 'PAUSED' && h('p', { className: 'bad' }, 'No other job can start meanwhile. ', h('a', { href: '#/jobs' }, 'Resume or cancel it')),
-    staying(job.skipped), lastError && h('p', { className: 'bad' }, inPageWords(lastError)), ended && atEnd);
+    staying(job.skipped), kept(job.notDeleted, job.keptFrom), lastError && h('p', { className: 'bad' }, inPageWords(lastError)), ended && atEnd);
 }
 
 /**

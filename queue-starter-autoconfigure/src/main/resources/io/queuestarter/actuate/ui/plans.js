@@ -5,7 +5,7 @@ import { get, send } from './api.js';
 import { counting } from './causes.js';
 import { h, show } from './dom.js';
 import { markFocus } from './focus.js';
-import { isOrdered, nameOf, staying } from './job.js';
+import { isOrdered, kept, nameOf, staying } from './job.js';
 import { inPageWords } from './problems.js';
 import { number, plain, some } from './words.js';
 
@@ -72,14 +72,19 @@ export const preview = (wanted, parent, started, restoreFocus = markFocus()) => 
   }
   const { action } = request;
   const [name, effect] = [nameOf(action), EFFECTS[action]];
-  const { toMove, matched, old, skipped, notDeleted, obstacles, unseenByListener } = planned.plan;
+  const { toMove, matched, old, skipped, notDeleted, keptFrom, obstacles, unseenByListener, earlierLetters, laterLetters } = planned.plan;
   // A purge of all also erases resolved letters, which the listener may still need.
   const count = Math.max(toMove, unseenByListener);
   const cancel = h('button', { type: 'button', onclick: close }, count > 0 ? 'Cancel' : 'Close');
   const planWith = (/** @type {string} */ option, /** @type {string} */ text) => h('button', { type: 'button', onclick: () => {
     preview({ ...wanted, request: { ...request, [option]: 'true' } }, parent, started, restoreFocus);
   } }, text);
-  const overrule = [skipped.max_merges > 0 && planWith('ignoreMaxMerges', 'Ignore the limit this time'), skipped.superseded > 0 && planWith('includeSuperseded', 'Include superseded letters')];
+  // An edit is for one letter, so a replay needs its earlier letters retried before.
+  const offsets = [...earlierLetters, ...(action === 'merge' ? [request.offsets ?? laterLetters] : [])].flat().join(',');
+  const earlier = earlierLetters.length > 0 && [h('p', {}, `Earlier: ${earlierLetters.join(', ')}.`), h('button', { type: 'button', onclick: () => {
+    preview({ ...wanted, request: { action: 'merge', offsets }, chosen: action === 'merge' ? 'with the earlier letters of their keys' : 'the earlier letters' }, parent, started, restoreFocus);
+  } }, action === 'merge' ? 'Include the earlier letters' : 'Retry the earlier letters')];
+  const overrule = [earlier, skipped.max_merges > 0 && planWith('ignoreMaxMerges', 'Ignore the limit this time'), skipped.superseded > 0 && planWith('includeSuperseded', 'Include superseded letters')];
   if (count === 0) {
     show(parent, h('form', { className: 'panel', ariaLabel: 'Plan', onkeydown }, h('p', {}, h('strong', {}, `Nothing to ${plain(name)}`), ` (${chosen}).`, matched === 0 && ' No unresolved dead letter matches.'), staying(skipped), overrule, cancel));
     cancel.focus();
@@ -124,7 +129,7 @@ export const preview = (wanted, parent, started, restoreFocus = markFocus()) => 
   staying(skipped), old > 0 && h('p', { className: 'bad' }, `${number(old)} so old that other services may have forgotten their idempotency keys.`),
   unseenByListener > 0 && h('p', { className: 'bad' }, `The application's dead-letter listener has not finished ${number(unseenByListener)} of them. The job waits for it, and fails if it stalls.`),
   unseenByListener > 0 && h('label', {}, 'Do not wait; the listener may never get them', ignore),
-  notDeleted > 0 && h('p', {}, `${number(notDeleted)} of them are only marked as resolved, because other queues share the topic.`),
+  kept(notDeleted, keptFrom),
   [...new Set(Object.values(obstacles))].map((obstacle) => h('p', { className: 'bad' }, inPageWords(obstacle))),
   h('label', {}, 'Reason, for the audit log', reason), planned.confirm && !isPicked && h('label', {}, `To confirm, type: ${planned.confirm}`, confirm),
   rateLabel, button, overrule, cancel));

@@ -422,9 +422,10 @@ public final class DeadLetterActions {
 					request.filter().parsedValues(),
 					(request.action() != JobAction.PURGE) ? request.target().toString() : null, request.isPurgeOfAll(),
 					request.rate(),
-					new Counts(plan.matched(), plan.toMove(), plan.notDeleted(), plan.scanned(), plan.toScan(),
-							plan.complete(), plan.perException(), plan.perTarget(), plan.old(), plan.skipped(),
-							plan.estimated(), plan.obstacles(), plan.unseenByListener()),
+					new Counts(plan.matched(), plan.toMove(), plan.notDeleted(), plan.keptFrom(), plan.scanned(),
+							plan.toScan(), plan.complete(), plan.perException(), plan.perTarget(), plan.old(),
+							plan.skipped(), plan.estimated(), plan.obstacles(), plan.unseenByListener(),
+							plan.earlierLetters(), plan.laterLetters()),
 					id, expires, confirm, seesResults);
 		}
 
@@ -436,7 +437,8 @@ public final class DeadLetterActions {
 	 * @param matched unresolved dead letters that match the filter
 	 * @param toMove how many of them the job merges or purges
 	 * @param notDeleted how many letters a purge of all only marks as resolved, because
-	 * letters of other queues come before them
+	 * letters of others come before them
+	 * @param keptFrom by partition, the offset at which that purge stops deleting
 	 * @param scanned dead letters read
 	 * @param toScan number of records to read in total
 	 * @param complete whether all dead letters were read; if not, the counts and the job
@@ -450,10 +452,14 @@ public final class DeadLetterActions {
 	 * @param obstacles what prevents records from being deleted, by partition
 	 * @param unseenByListener letters that a purge of all would wait for, because the
 	 * dead-letter listener has not finished them
+	 * @param earlierLetters letters outside the job that must run before those that it
+	 * leaves out as {@code earlier_letter}; up to 100 positions
+	 * @param laterLetters the letters that it leaves out for these
 	 */
-	public record Counts(long matched, long toMove, long notDeleted, long scanned, long toScan, boolean complete,
-			Map<String, Long> perException, Map<String, Long> perTarget, long old, Map<String, Long> skipped,
-			@Nullable Duration estimated, Map<String, String> obstacles, long unseenByListener) {
+	public record Counts(long matched, long toMove, long notDeleted, Map<String, Long> keptFrom, long scanned,
+			long toScan, boolean complete, Map<String, Long> perException, Map<String, Long> perTarget, long old,
+			Map<String, Long> skipped, @Nullable Duration estimated, Map<String, String> obstacles,
+			long unseenByListener, List<String> earlierLetters, List<String> laterLetters) {
 
 	}
 

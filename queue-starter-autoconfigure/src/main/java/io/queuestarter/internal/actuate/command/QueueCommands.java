@@ -57,7 +57,7 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 			+ " If a job is merging its dead letter, cancel that job at endpoint queuejobs, and then purge or merge the letter.";
 
 	/** The value that resets a limit to its configured value. */
-	static final String CONFIGURED = "configured";
+	public static final String CONFIGURED = "configured";
 
 	private static final List<Action> OFFERED = List.of(Action.PAUSE, Action.RETRY, Action.DEAD_LETTER, Action.SKIP,
 			Action.END_SEARCH, Action.RETRY_ALL);

@@ -96,6 +96,11 @@ public record TenantActions(QueueAudit audit, Reports reports) {
 		});
 	}
 
+	/** Whether an action does not merely end an earlier one. */
+	public static boolean beginsSomething(@Nullable String action) {
+		return !RESUME.equals(action) && !CANCEL.equals(action);
+	}
+
 	private static void refuse(String parameter, @Nullable String value, String advice) {
 		if (StringUtils.hasText(value)) {
 			throw new InvalidParameterException(parameter, value, List.of(advice));

@@ -21,6 +21,7 @@ import org.springframework.util.ClassUtils;
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.internal.autoconfigure.settings.PushConfiguration;
 import io.queuestarter.internal.autoconfigure.startup.LibraryVersion;
+import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.spring.push.Protocol;
 import io.queuestarter.internal.spring.push.PushExtension;
@@ -96,8 +97,7 @@ final class PushHandlers {
 		PushUrl parsed = PushUrl.of(url);
 		if (parsed == null || !SCHEMES.contains(url.getScheme())) {
 			throw new QueueConfigurationException(
-					configuration.describeKey(id, key) + " is '" + url.toString().replaceFirst("//[^/]*@", "//***@")
-							+ "'.",
+					configuration.describeKey(id, key) + " begins with '" + Text.server(url) + "'.",
 					"Set a URL with a host and one of the schemes http, https, grpc and grpcs, without a password.");
 		}
 		if (parsed.hasUnderscore() && parsed.usesTls()) {

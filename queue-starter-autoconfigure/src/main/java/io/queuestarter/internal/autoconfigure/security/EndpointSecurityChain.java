@@ -192,8 +192,9 @@ public final class EndpointSecurityChain implements SecurityFilterChain, Priorit
 		for (Filter filter : own) {
 			if (filter instanceof AuthorizationFilter rules
 					&& request.getUserPrincipal() instanceof Authentication login) {
-				AuthorizationResult result = rules.getAuthorizationManager().authorize(() -> login, request);
-				if (result != null && RoleCheck.lacksFactor(result)) {
+				AuthorizationResult result = RoleCheck.missingFactor(login,
+						(user) -> rules.getAuthorizationManager().authorize(() -> user, request));
+				if (result != null) {
 					throw new AuthorizationDeniedException("The application requires another factor", result);
 				}
 			}

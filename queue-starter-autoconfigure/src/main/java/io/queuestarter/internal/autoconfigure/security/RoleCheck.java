@@ -88,10 +88,21 @@ final class RoleCheck {
 		return refusal;
 	}
 
+	/** The refusal of a rule that wants another factor, or null. */
+	static @Nullable AuthorizationResult missingFactor(Authentication login,
+			Function<Authentication, @Nullable AuthorizationResult> rule) {
+		if (HAS_FACTORIES) {
+			return MissingFactors.find(login, rule);
+		}
+		AuthorizationResult result = rule.apply(login);
+		return (result != null && lacksFactor(result)) ? result : null;
+	}
+
 	/** Whether a result refuses a user who must first log in with another factor. */
 	static boolean lacksFactor(AuthorizationResult result) {
-		// Spring Security 6 does not have that class.
-		return !result.isGranted() && (result.getClass().getSimpleName().equals("FactorAuthorizationDecision")
+		// Spring Security 6 does not have that class, and a combined result shows its
+		// parts only in its text.
+		return !result.isGranted() && (result.toString().contains("FactorAuthorizationDecision")
 				|| (result instanceof AuthorityAuthorizationDecision needed && needed.getAuthorities()
 					.stream()
 					.anyMatch((authority) -> String.valueOf(authority.getAuthority()).startsWith("FACTOR_"))));

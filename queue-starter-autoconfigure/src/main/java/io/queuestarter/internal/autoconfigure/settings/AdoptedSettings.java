@@ -60,8 +60,7 @@ record AdoptedSettings(AdoptedListener listener, SettingLookup lookup) {
 	 * <li>The drain must end within Spring's shutdown phase. It gets at most five sixths
 	 * of the phase, by default 25 of 30 seconds.</li>
 	 * <li>While the listener's error handler decides about failures, the queue does not
-	 * search for records that kill the process. It then has no side topic either, unless
-	 * {@code ordering} is configured.</li>
+	 * search for records that kill the process.</li>
 	 * </ul>
 	 */
 	@Nullable Object valueOf(String key) {
@@ -80,7 +79,7 @@ record AdoptedSettings(AdoptedListener listener, SettingLookup lookup) {
 			case "max-timeout" -> Duration.ofDays(365);
 			case DRAIN_TIMEOUT ->
 				Collections.min(List.of(rebalanceTimeout(), this.lookup.shutdownPhase().multipliedBy(5).dividedBy(6)));
-			case "retry.side-topic" -> (followsErrorHandler() && !this.lookup.isUnderId("ordering")) ? "none" : null;
+
 			case "retry.crash-search" -> followsErrorHandler() ? Boolean.FALSE : null;
 			case "reports.topic" -> RANDOM_GROUP.matcher(this.listener.group()).find() ? "none" : null;
 			default -> null;
@@ -126,7 +125,9 @@ record AdoptedSettings(AdoptedListener listener, SettingLookup lookup) {
 		}
 		return new QueueSettings.Adopted(this.lookup.isUnderId(MAX_IN_FLIGHT) ? 0 : this.listener.concurrency(),
 				this.lookup.isUnderId(DRAIN_TIMEOUT) ? this.lookup.get(DRAIN_TIMEOUT, Duration.class)
-						: rebalanceTimeout());
+						: rebalanceTimeout(),
+				!followsErrorHandler() || this.lookup.isUnderId("ordering")
+						|| this.lookup.isUnderId("retry.side-topic"));
 	}
 
 }

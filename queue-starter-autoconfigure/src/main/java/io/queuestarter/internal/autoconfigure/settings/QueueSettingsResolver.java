@@ -179,8 +179,9 @@ public record QueueSettingsResolver(KafkaQueueProperties properties, Environment
 		}
 		boolean pauses = values.retry().rule() == QueueProperties.RetryRule.QUEUE;
 		return new QueueSettings(definition.id(), values, rateOwner,
-				new OutageSettings(breakerName, values.circuitBreaker().keyHeader(), pauses, values.dlq().enabled(),
-						definition.lettersOf() != null, pauses && values.isOrdered() && values.dlq().enabled(),
+				new OutageSettings(breakerName, values.circuitBreaker().keyHeader(), values.dispatch().tenantHeader(),
+						pauses, values.dlq().enabled(), definition.lettersOf() != null,
+						pauses && values.isOrdered() && values.dlq().enabled(),
 						values.circuitBreaker().reportAllSuccesses()),
 				retry(lookup, values, definition.id()), LaneSettings.NONE, lookup.origins(), adopted,
 				definition.lettersOf() != null);

@@ -3,6 +3,7 @@ package io.queuestarter.internal.autoconfigure.settings;
 import java.lang.reflect.Method;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
+import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -18,6 +19,7 @@ import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.util.ReflectionUtils;
 import org.springframework.util.unit.DataSize;
 
+import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.internal.base.names.ValueParser;
 import io.queuestarter.internal.base.setting.Setting;
 import io.queuestarter.setting.QueueProperties;
@@ -167,6 +169,9 @@ public record SettingKey(String name, List<RecordComponent> path, boolean isOpti
 		if (value instanceof DataSize size) {
 			// DataSize.toString() would use the digits of the default locale.
 			return size.toBytes() + "B";
+		}
+		if (value instanceof URI url) {
+			return Text.server(url);
 		}
 		return (value instanceof Enum<?> constant) ? constant.name().toLowerCase(Locale.ROOT) : value.toString();
 	}

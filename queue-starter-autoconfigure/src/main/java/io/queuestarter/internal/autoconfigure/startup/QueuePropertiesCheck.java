@@ -1,5 +1,6 @@
 package io.queuestarter.internal.autoconfigure.startup;
 
+import java.util.Collection;
 import java.util.stream.Stream;
 
 import org.slf4j.Logger;
@@ -13,9 +14,12 @@ import org.springframework.scheduling.config.TaskManagementConfigUtils;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueRegistry;
+import io.queuestarter.QueueTenantRate;
 import io.queuestarter.internal.autoconfigure.condition.SwitchCondition;
 import io.queuestarter.internal.autoconfigure.settings.UnknownQueues;
 import io.queuestarter.internal.autoconfigure.settings.WrongKeys;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.spring.adopt.ListenerAdoption;
 import io.queuestarter.internal.spring.listener.definition.QueueDefinitions;
 
@@ -35,6 +39,7 @@ public record QueuePropertiesCheck(QueueDefinitions definitions, Environment env
 		SwitchCondition.refuseLateChanges(ConditionEvaluationReport.get(this.beans), this.environment);
 		this.beans.getBean(ListenerAdoption.class).refuseUnknownIds();
 		checkIds();
+		checkTenantRate();
 		// With AspectJ, an @Async handler would return before its work is done, because
 		// a queue can bypass only a proxy.
 		if (this.beans.containsBean(TaskManagementConfigUtils.ASYNC_EXECUTION_ASPECT_BEAN_NAME)) {
@@ -48,11 +53,28 @@ public record QueuePropertiesCheck(QueueDefinitions definitions, Environment env
 			this.unknownQueues.refuse(this.definitions.ids());
 		}
 		catch (QueueConfigurationException ex) {
-			if (Stream.of(this.beans.getBeanNamesForType(QueueRegistry.class, false, false))
-				.allMatch((name) -> this.beans.getDependentBeans(name).length == 0)) {
+			if (!mayAddQueues()) {
 				throw ex;
 			}
 			LOGGER.info("{} Such settings apply once the QueueRegistry gets a queue with that id", ex.getDescription());
+		}
+	}
+
+	private boolean mayAddQueues() {
+		return Stream.of(this.beans.getBeanNamesForType(QueueRegistry.class, false, false))
+			.anyMatch((name) -> this.beans.getDependentBeans(name).length > 0);
+	}
+
+	private void checkTenantRate() {
+		String[] rates = this.beans.getBeanNamesForType(QueueTenantRate.class, false, false);
+		Collection<Queue> queues = this.beans.getBean(Queues.class).all();
+		if (rates.length > 0 && !queues.isEmpty() && !mayAddQueues()
+				&& queues.stream().noneMatch((queue) -> queue.settings().hasTenants())) {
+			throw new QueueConfigurationException(
+					"The QueueTenantRate bean '" + rates[0]
+							+ "' has no effect, because no queue has dispatch.tenant-header.",
+					"Set kafka-queue.listeners." + queues.iterator().next().id()
+							+ ".dispatch.tenant-header to the header that names the tenant, or remove the bean.");
 		}
 	}
 

@@ -155,8 +155,9 @@ public final class ClientProperties {
 		long request = number(properties, ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG);
 		properties.put(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, (int) Math.min(request + 10_000, Integer.MAX_VALUE));
 		properties.put(ProducerConfig.ACKS_CONFIG, "all");
-		// Only one request at a time, because requests to a new topic may overtake each
-		// other. The broker would then refuse the first request until it times out.
+		// Only one request at a time. A broker accepts any sequence number from a
+		// producer
+		// that it does not know, so a second request could overtake a refused first one.
 		properties.put(ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION, 1);
 		properties.put(ProducerConfig.LINGER_MS_CONFIG, 5);
 		properties.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, 5_000);

@@ -134,7 +134,7 @@ final class ClusterProducers implements CopyProducers {
 	 */
 	private boolean takesLargeBatches(TopicState topic, KafkaUser user) {
 		int partitions = this.writers.values().stream().mapToInt(Writer::largeBatches).sum();
-		if (this.purpose != Purpose.COPIES || partitions + topic.partitions().size() > MAX_LARGE_BATCHES
+		if (this.purpose == Purpose.REPORTS || partitions + topic.partitions().size() > MAX_LARGE_BATCHES
 				|| ClientProperties.limitsBatches(user.properties())
 				|| ClientProperties.limitsBatches(this.users.producerProperties())) {
 			return false;
@@ -202,10 +202,6 @@ final class ClusterProducers implements CopyProducers {
 		// arrive during a request still share the next one.
 		if (this.purpose == Purpose.COPIES) {
 			properties.put(ProducerConfig.LINGER_MS_CONFIG, 0);
-		}
-		// The topics of a job exist already, so its requests may overlap.
-		if (this.purpose == Purpose.JOBS && isIdempotent) {
-			properties.remove(ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION);
 		}
 		return variant.user().clients().producer(properties);
 	}

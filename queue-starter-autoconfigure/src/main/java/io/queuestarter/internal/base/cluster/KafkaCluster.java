@@ -7,7 +7,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.WeakHashMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.apache.kafka.clients.consumer.Consumer;
@@ -43,6 +45,8 @@ public final class KafkaCluster {
 	 */
 	private final Set<Consumer<?, ?>> consumers = Collections
 		.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+
+	private final Map<Class<?>, Object> shared = new ConcurrentHashMap<>();
 
 	private final AtomicInteger generation = new AtomicInteger();
 
@@ -132,6 +136,11 @@ public final class KafkaCluster {
 	 */
 	public synchronized boolean keepReader(IsolationLevel isolation, LogReader reader) {
 		return !this.isClosed && this.idleReaders.putIfAbsent(isolation, reader) == null;
+	}
+
+	/** The one instance of a class in which all queues keep what they have read here. */
+	public <T> T shared(Class<T> type, Supplier<T> first) {
+		return type.cast(this.shared.computeIfAbsent(type, (key) -> first.get()));
 	}
 
 	/** Returns the factory of threads on which clients of this cluster can run. */

@@ -104,7 +104,11 @@ public record TopicState(String name, @Nullable TopicDescription description, bo
 	 * name if the cluster has no topic ids.
 	 */
 	public static String identity(TopicDescription topic) {
-		return Uuid.ZERO_UUID.equals(topic.topicId()) ? topic.name() : topic.topicId().toString();
+		return identity(topic.topicId(), topic.name());
+	}
+
+	public static String identity(Uuid id, String name) {
+		return Uuid.ZERO_UUID.equals(id) ? name : id.toString();
 	}
 
 	/** Returns the id of this topic as text, or its name if no id is known. */

@@ -1,5 +1,6 @@
 package io.queuestarter.internal.base.log;
 
+import java.net.URI;
 import java.util.regex.Pattern;
 
 /**
@@ -12,6 +13,11 @@ public final class Text {
 	private static final Pattern BREAKS = Pattern.compile("[\\p{Cc}\\p{Zl}\\p{Zp}]+");
 
 	private Text() {
+	}
+
+	/** The scheme, host and port of a URL. Its other parts may hold a secret. */
+	public static String server(URI url) {
+		return url.toString().replaceFirst("//[^/]*@", "//***@").replaceFirst("(?s)^((?:[^/?#]*//)?[^/?#]*).*", "$1");
 	}
 
 	/**

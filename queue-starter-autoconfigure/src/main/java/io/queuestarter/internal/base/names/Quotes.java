@@ -23,11 +23,11 @@ public final class Quotes {
 	 * Matches spaces and invisible characters, including a no-break space that was read
 	 * as Latin-1.
 	 */
-	private static final String SPACES = "(?:\\u00C2\\u00A0|[\\s\\p{Z}\\p{Cf}])+";
+	private static final String SPACES = "(?:\\u00C2\\u00A0|[\\s\\p{Z}\\p{Cf}])++";
 
-	private static final Pattern PADDING = Pattern.compile("^" + SPACES + "|" + SPACES + "$");
+	private static final Pattern PADDING = Pattern.compile("^" + SPACES + "|(?<![\\s\\p{Z}\\p{Cf}])" + SPACES + "$");
 
-	private static final Pattern AROUND = Pattern.compile(QUOTE + "+(.*?)" + QUOTE + "+");
+	private static final Pattern AROUND = Pattern.compile(QUOTE + "{1,9}(.*?)" + QUOTE + "{1,9}");
 
 	private static final Pattern AT_AN_END = Pattern.compile("^" + QUOTE + "|" + QUOTE + "$");
 

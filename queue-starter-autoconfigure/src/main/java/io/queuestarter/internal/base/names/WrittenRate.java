@@ -27,6 +27,8 @@ public record WrittenRate(BigDecimal amount, Duration period) {
 
 	private static final int MAX_LENGTH = 60;
 
+	private static final int MAX_PADDED_LENGTH = 1_000;
+
 	private static final long MAX_PER_SECOND = 1_000_000_000_000L;
 
 	/** The number, 'k' for thousands or 'm' for millions, and the rest. */
@@ -60,6 +62,7 @@ public record WrittenRate(BigDecimal amount, Duration period) {
 	 * fix without quoting the text, and fits after "it must be".
 	 */
 	public static WrittenRate parse(String text) {
+		require(text.length() <= MAX_PADDED_LENGTH, FORMAT);
 		String plain = Normalizer.normalize(Quotes.strip(text), Normalizer.Form.NFKC)
 			.replace('\u2019', '\'')
 			.replaceAll("\\s+", " ");

@@ -2,6 +2,7 @@ package io.queuestarter.internal.control.jobs;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -11,14 +12,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.context.SmartLifecycle;
 
+import io.queuestarter.internal.base.clock.Deadline;
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.control.browse.resolved.Resolved;
+import io.queuestarter.internal.control.browse.resolved.ResolvedBackup;
 import io.queuestarter.internal.control.browse.resolved.UnreadableCommits;
 import io.queuestarter.internal.control.browse.scan.LetterSource;
 import io.queuestarter.internal.control.jobs.lock.JobLock;
@@ -31,6 +38,7 @@ import io.queuestarter.internal.control.jobs.model.MergeRules;
 import io.queuestarter.internal.control.jobs.run.JobClients;
 import io.queuestarter.internal.control.jobs.run.JobRun;
 import io.queuestarter.internal.control.jobs.run.MergeResults;
+import io.queuestarter.internal.engine.ledger.PartitionStamp;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
@@ -48,6 +56,8 @@ public final class DeadLetterJobs implements SmartLifecycle {
 	private static final int MAX_ENDED_JOBS = 100;
 
 	private static final Duration STOP_TIMEOUT = Duration.ofSeconds(60);
+
+	private static final Duration SEARCH_TIMEOUT = Duration.ofSeconds(10);
 
 	private final JobClients clients;
 
@@ -144,12 +154,24 @@ public final class DeadLetterJobs implements SmartLifecycle {
 		}
 	}
 
-	/** Throws if the commits that say which dead letters are resolved cannot be read. */
+	/**
+	 * Throws if it is unknown which dead letters are resolved. A long search for their
+	 * backup must end before a job takes the lock.
+	 */
 	private static void refuseUnreadable(Queue queue) {
 		KafkaCluster cluster = queue.cluster();
 		LetterSource source = LetterSource.of(queue);
-		UnreadableCommits.requireReadable(source, cluster.topics().states(source.topics()).values(),
-				cluster.groups().commits(Resolved.group(queue.group())));
+		Collection<TopicState> topics = cluster.topics().states(source.topics()).values();
+		Map<TopicPartition, OffsetAndMetadata> commits = cluster.groups().commits(Resolved.group(queue.group()));
+		UnreadableCommits.requireReadable(source, topics, commits);
+		Deadline deadline = new Deadline(SEARCH_TIMEOUT, queue.time()::nanoTime);
+		for (TopicState topic : topics.stream().filter((each) -> each.allows(AclOperation.READ)).toList()) {
+			cluster.topics()
+				.spans(topic.partitions().stream().filter((partition) -> commits.get(partition) == null).toList())
+				.forEach((partition, log) -> ResolvedBackup.of(source)
+					.restore(source, partition, PartitionStamp.of(topic.identity(), partition.partition()), log,
+							deadline.remaining()));
+		}
 	}
 
 	/**

@@ -25,7 +25,6 @@ import io.queuestarter.internal.base.cluster.ClusterException;
 import io.queuestarter.internal.base.cluster.TopicAdmin;
 import io.queuestarter.internal.base.cluster.TopicRetention;
 import io.queuestarter.internal.base.cluster.TopicState;
-import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
 import io.queuestarter.internal.control.browse.count.SourceOverview;
 import io.queuestarter.internal.control.browse.resolved.LetterLog;
@@ -34,14 +33,16 @@ import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.browse.scan.LetterSource;
 import io.queuestarter.internal.control.browse.scan.Scan;
 import io.queuestarter.internal.control.browse.scan.StoppedBy;
+import io.queuestarter.internal.control.jobs.resolved.MissingBackups;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
  * Deletes old resolved letters from the dead-letter topics that have a
  * {@linkplain TopicRetention mark}. Kafka can delete only the start of a partition. So
  * everything stays from the first record that is unresolved, too young, of another queue,
- * or not finished by the dead-letter listener. <em>Confined to the thread that counts
- * letters</em>, except {@link #forget}.
+ * or not finished by the dead-letter listener. In all topics, it also adds
+ * {@link MissingBackups}, and frees the {@link LastSegment}. <em>Confined to the thread
+ * that counts letters</em>, except {@link #forget}.
  */
 /*
  * Every instance does this, without the lock of jobs. That is safe, because a resolved
@@ -64,6 +65,9 @@ public final class LetterCleanup {
 	/** By queue id. */
 	private final Map<String, Map<TopicPartition, Pause>> pauses = new ConcurrentHashMap<>();
 
+	/** By queue id. */
+	private final Map<String, Map<TopicPartition, LastSegment>> segments = new ConcurrentHashMap<>();
+
 	/** Ids of the queues whose last deletion has failed. */
 	private final Set<String> failing = ConcurrentHashMap.newKeySet();
 
@@ -74,6 +78,7 @@ public final class LetterCleanup {
 	/** Forgets the queues with some ids. */
 	public void forget(Predicate<String> ids) {
 		this.pauses.keySet().removeIf(ids);
+		this.segments.keySet().removeIf(ids);
 		this.failing.removeIf(ids);
 	}
 
@@ -91,17 +96,36 @@ public final class LetterCleanup {
 			.stream()
 			.sorted(TopicState.PARTITION_ORDER)
 			.toList();
+		LetterSource source = LetterSource.of(queue);
 		for (TopicPartition partition : partitions) {
 			try {
-				turn.clean(partition, letters.logOf(partition));
+				LetterLog log = letters.logOf(partition);
+				turn.clean(partition, log);
+				MissingBackups.write(source, partition, log);
+				this.segments.computeIfAbsent(queue.id(), (id) -> new HashMap<>())
+					.computeIfAbsent(partition, (key) -> new LastSegment(partition))
+					.proceed(source, log);
 			}
 			catch (QueueException ex) {
 				if (!Thread.currentThread().isInterrupted() && this.failing.add(queue.id())) {
-					LOGGER.warn("Queue '{}' could not delete its old resolved letters in '{}'; next try in {}: {}",
+					LOGGER.warn(
+							"Queue '{}' could not delete or back up its resolved letters in '{}'; next try within {}: {}",
 							queue.id(), partition, LONG_PAUSE, ex.getMessage());
 				}
 			}
 		}
+	}
+
+	/** Returns false if the topic was created again, so that it has other letters. */
+	static boolean deleteBefore(TopicAdmin admin, TopicPartition partition, Uuid topicId, long offset) {
+		if (!topicId.equals(admin.state(partition.topic()).id())) {
+			return false;
+		}
+		ClusterException error = admin.delete(Map.of(partition, RecordsToDelete.beforeOffset(offset))).get(partition);
+		if (error != null) {
+			throw error;
+		}
+		return true;
 	}
 
 	/** A partition is not read before a time, unless its start or its commit changes. */
@@ -171,15 +195,14 @@ public final class LetterCleanup {
 
 		private void read(TopicPartition partition, LetterLog log, Duration age) {
 			LetterSource source = LetterSource.of(this.queue);
-			Set<String> shared = QueueControl.of(this.queue).sharedDeadLetterTopics();
+
 			// If the clocks differ, either may be wrong.
 			Instant limit = Collections.min(List.of(this.queue.time().now(), this.queue.time().brokerNow())).minus(age);
 			this.firstKept = log.span().start();
 			this.pause = LONG_PAUSE;
-			Scan scan = LetterCleanup.this.browser.lend(source.access(),
-					(scanner) -> scanner.scan(Map.of(partition, log.span()), this.deadline.remaining(),
-							(letter) -> visit(letter, limit, source.mayDelete(letter, shared)
-									&& (letter.isNote() || log.resolved().contains(letter.offset())))));
+			Scan scan = LetterCleanup.this.browser.lend(source.access(), (scanner) -> scanner
+				.scan(Map.of(partition, log.span()), this.deadline.remaining(), (letter) -> visit(letter, limit,
+						source.mayDelete(letter) && (letter.isNote() || log.resolved().contains(letter.offset())))));
 			if (scan.stoppedBy() == StoppedBy.TIMEOUT) {
 				this.pause = Duration.ZERO;
 			}
@@ -203,15 +226,8 @@ public final class LetterCleanup {
 		}
 
 		private void delete(TopicPartition partition, Uuid topicId) {
-			TopicAdmin admin = this.queue.cluster().topics();
-			// In a topic that was created again, the offsets belong to other letters.
-			if (!topicId.equals(admin.state(partition.topic()).id())) {
+			if (!deleteBefore(this.queue.cluster().topics(), partition, topicId, this.firstKept)) {
 				return;
-			}
-			ClusterException error = admin.delete(Map.of(partition, RecordsToDelete.beforeOffset(this.firstKept)))
-				.get(partition);
-			if (error != null) {
-				throw error;
 			}
 			LetterCleanup.this.failing.remove(this.queue.id());
 			LOGGER.debug("Queue '{}' has deleted its resolved letters before {}@{}", this.queue.id(), partition,

@@ -37,6 +37,9 @@ final class LogSize {
 
 	private static final int BATCH_BYTES = 70;
 
+	/** The marker that ends a transaction takes an offset, but no consumer gets it. */
+	private static final int MARKER_BYTES = 78;
+
 	/** What one fetch returns anyway. */
 	private static final long SAMPLE_BYTES = 1024 * 1024;
 
@@ -134,13 +137,18 @@ final class LogSize {
 	private void sample(LetterScanner scanner, long end, long offsets, long limit) {
 		long from = this.bytesBefore.lastKey();
 		AtomicLong bytes = new AtomicLong();
-		Scan scan = scanner.scan(Map.of(this.partition, new LogSpan(from, end)), SAMPLE_TIME,
-				(read) -> bytes.addAndGet(sizeOf(read.record())) < SAMPLE_BYTES);
+		AtomicLong records = new AtomicLong();
+		Scan scan = scanner.scan(Map.of(this.partition, new LogSpan(from, end)), SAMPLE_TIME, (read) -> {
+			records.incrementAndGet();
+			return bytes.addAndGet(sizeOf(read.record())) < SAMPLE_BYTES;
+		});
 		long sampled = Objects.requireNonNull(scan.next().get(this.partition)) - from;
 		if (sampled <= 0) {
 			throw new QueueException(this.partition + "@" + from + " could not be read before the timeout", null);
 		}
-		double perOffset = (double) bytes.get() / sampled;
+		// Further offsets without a record are gaps that compaction has left.
+		long markers = Math.min(sampled - records.get(), records.get() + 1);
+		double perOffset = (double) (bytes.get() + markers * MARKER_BYTES) / sampled;
 		long alike = Math.max(offsets / MAX_SAMPLES,
 				Math.min(offsets / MIN_SAMPLES, (long) (limit / (perOffset * MAX_SAMPLES))));
 		long step = Math.min(end - from, Math.max(sampled, alike));

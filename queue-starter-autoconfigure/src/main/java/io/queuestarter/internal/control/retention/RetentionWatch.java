@@ -26,8 +26,8 @@ import io.queuestarter.internal.engine.queue.Queue;
 /**
  * Keeps the held keys of an ordered queue from losing records to retention. It finds the
  * keys whose first record does not get on, asks {@link Expiries} about their records, and
- * lets each {@link HeldKey} dead-letter them in time. {@link HeldTenants} does the same
- * for tenants and lanes. While no record is held, it sends no request.
+ * lets each {@link HeldKey} dead-letter them in time. {@link HeldBacklogs} does the same
+ * for all other backlogs. While no record is held, it sends no request.
  * <em>Thread-safe</em>; one thread runs its task.
  */
 /*
@@ -59,8 +59,7 @@ public final class RetentionWatch {
 
 	private final Expiries expiries;
 
-	/** Null without tenants and lanes. */
-	private final @Nullable HeldTenants tenants;
+	private final HeldBacklogs backlogs;
 
 	private final RecurringTask task;
 
@@ -80,8 +79,7 @@ public final class RetentionWatch {
 		this.queue = queue;
 		this.order = DeliveryOrder.of(queue.settings().properties().ordering());
 		this.expiries = new Expiries(queue);
-		HeldTenants held = new HeldTenants(queue, this.expiries, this.order);
-		this.tenants = held.exist() ? held : null;
+		this.backlogs = new HeldBacklogs(queue, this.expiries, this.order);
 		this.task = new RecurringTask(this::proceed, queue::isClosed);
 		this.progressNanos = queue.time().nanoTime() - LOOK_INTERVAL.toNanos();
 	}
@@ -95,9 +93,6 @@ public final class RetentionWatch {
 	 * second. Never blocks.
 	 */
 	public void check() {
-		if (this.order == null && this.tenants == null) {
-			return;
-		}
 		List<PartitionView> views = this.queue.partitions();
 		this.expiries.noteEnds(views);
 		if (!this.isActive && views.stream().anyMatch(this::hasWaited)) {
@@ -107,7 +102,7 @@ public final class RetentionWatch {
 
 	private boolean hasWaited(PartitionView view) {
 		return (this.order != null && view.head() != null && view.head().age().compareTo(LOOK_INTERVAL) >= 0)
-				|| (this.tenants != null && this.tenants.mayWaitIn(view));
+				|| this.backlogs.mayWaitIn(view);
 	}
 
 	/** Returns the time until the next call. May wait for the broker. */
@@ -140,10 +135,8 @@ public final class RetentionWatch {
 		this.keys.values().removeIf((key) -> key.hasRecovered() || now - key.seenNanos() > MEMORY.toNanos());
 		int reported = this.lastLetters.size();
 		for (OpenRecords records : partitions) {
-			Letter letter = (this.tenants != null)
-					? this.tenants.proceed(Objects.requireNonNull(views.get(records.partition())), records,
-							this.lastLetters.containsKey(records.partition()))
-					: null;
+			Letter letter = this.backlogs.proceed(Objects.requireNonNull(views.get(records.partition())), records,
+					this.lastLetters.containsKey(records.partition()));
 			if (letter != null) {
 				this.progressNanos = now;
 				this.lastLetters.put(records.partition(), letter);

@@ -82,18 +82,6 @@ public final class TopicCatalog {
 			.filter((queue) -> queue.group().equals(group) && queue.cluster().address().equals(cluster.address()));
 	}
 
-	/**
-	 * The dead-letter topics that a queue shares with another queue of this instance.
-	 */
-	public Set<String> sharedDeadLetterTopics(Queue queue) {
-		return this.queues.stream()
-			.filter((other) -> !other.id().equals(queue.id())
-					&& other.cluster().address().equals(queue.cluster().address()))
-			.flatMap((other) -> other.topics().deadLetters().stream())
-			.filter(queue.topics().deadLetters()::contains)
-			.collect(Collectors.toSet());
-	}
-
 	/** Topics that the application may see. May block. */
 	NavigableSet<String> names(KafkaCluster cluster) {
 		return listing(cluster).names();

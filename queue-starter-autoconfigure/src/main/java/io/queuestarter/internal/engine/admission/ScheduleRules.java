@@ -61,7 +61,7 @@ record ScheduleRules(boolean isOrdered, BooleanSupplier hasNoRate, Function<Topi
 	 * less than twelve seconds are left, it goes to its side partition.
 	 */
 	@Nullable AdmissionDecision inScheduleTopic(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
-		if (isRetryDelayEnded(delivery, record)) {
+		if (isRetryDelayEnded(delivery, record) || (this.isOrdered && delivery.isMovedAside())) {
 			return Objects.requireNonNullElseGet(
 					moveOn(lane.routes().side(delivery), Failure.DUE_NOW, this.time.nanoTime()), this::retryNow);
 		}
@@ -91,6 +91,10 @@ record ScheduleRules(boolean isOrdered, BooleanSupplier hasNoRate, Function<Topi
 	 * order.
 	 */
 	@Nullable AdmissionDecision inSideTopic(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
+		if (this.isOrdered && delivery.isMovedAside()) {
+			// While it was parked for its retry, later records of its key would run.
+			return null;
+		}
 		return isRetryDelayEnded(delivery, record) ? retryNow() : parkUntilDue(delivery, record, this.isOrdered, lane);
 	}
 

@@ -187,8 +187,8 @@ public final class DeferredKeys extends BacklogTable<DeferredBacklog> {
 		if (!isEmpty() && !delivery.isInBacklog() && !delivery.isDeferrable() && delivery.orderKey() != null) {
 			long digest = DeliveryOrder.digestOf(delivery);
 			for (DeferredBacklog backlog : all()) {
-				if (backlog.digest() == digest
-						&& !(delivery.goesBeforeWaiting() && delivery.sourceOffset() < backlog.from())) {
+				if (backlog.digest() == digest && !((delivery.goesBeforeWaiting() || delivery.isMovedAside())
+						&& delivery.sourceOffset() < backlog.from())) {
 					return backlog.awaited().holdOr(delivery, enter);
 				}
 			}

@@ -52,7 +52,7 @@ public record DeliveryOrder(boolean byKey) implements TaskOrder<Delivery> {
 
 	@Override
 	public boolean mayOvertake(Delivery delivery) {
-		return delivery.goesBeforeWaiting();
+		return delivery.goesBeforeWaiting() || delivery.isMovedAside();
 	}
 
 	@Override

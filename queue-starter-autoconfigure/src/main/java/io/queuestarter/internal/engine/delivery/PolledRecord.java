@@ -56,6 +56,8 @@ public abstract class PolledRecord {
 
 	private final boolean goesBeforeWaiting;
 
+	private final boolean isMovedAside;
+
 	/** Computed on first use; threads that race compute equal values. */
 	private @Nullable Object orderKey;
 
@@ -97,6 +99,8 @@ public abstract class PolledRecord {
 				: range.partition();
 		this.history = range.role().history(record);
 		this.goesBeforeWaiting = this.history.merges() > 0 && BeforeWaiting.isOn(record);
+		this.isMovedAside = range.role().holdsCopies() && !range.role().isMerge() && this.history.merges() == 0
+				&& (this.history.attempts() > 0 || !Schedule.hasHeader(record));
 		this.context = context;
 		this.admittedNanos = admittedNanos;
 		this.offset = record.offset();
@@ -292,6 +296,14 @@ public abstract class PolledRecord {
 	 */
 	public boolean goesBeforeWaiting() {
 		return this.goesBeforeWaiting;
+	}
+
+	/**
+	 * Whether it has left its source as a retry or as part of a backlog. Only a queue
+	 * without ordering does that, but one with ordering may inherit such copies.
+	 */
+	public boolean isMovedAside() {
+		return this.isMovedAside;
 	}
 
 	/** Whether deferring its key would cover the record. Consumer thread only. */

@@ -91,6 +91,11 @@ public final class OffsetRanges {
 		return between.build();
 	}
 
+	/** The same ranges, with a number added to each offset. */
+	public OffsetRanges shifted(long by) {
+		return new OffsetRanges(Arrays.stream(this.bounds).map((bound) -> bound + by).toArray());
+	}
+
 	/** Returns the lowest offset at or above the given offset that is not in the set. */
 	public long nextMissing(long offset) {
 		int range = rangeFrom(offset);

@@ -39,10 +39,11 @@ public final class Circuit {
 
 	private final FailingKeys failingKeys = new FailingKeys();
 
-	Circuit(CircuitBreaker breaker, @Nullable String key, PauseContext context, BooleanSupplier pausesTenants) {
+	Circuit(String name, CircuitBreaker breaker, @Nullable String key, PauseContext context,
+			BooleanSupplier pausesTenants) {
 		this.key = key;
 		this.context = context;
-		this.ofAll = new OutagePause(breaker, context);
+		this.ofAll = new OutagePause(name, breaker, context);
 		this.ofTenants = new TenantPauses(this.ofAll);
 		this.pausesTenants = pausesTenants;
 		this.partialOutage = new PartialOutage(this.ofAll, context.time());

@@ -1,7 +1,9 @@
 package io.queuestarter.internal.engine.outage;
 
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -25,6 +27,7 @@ import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.base.log.Errors;
 import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.base.log.Text;
+import io.queuestarter.internal.engine.delivery.Digests;
 
 /**
  * The circuit breakers of one lane of a queue: a common breaker, and one for each circuit
@@ -32,9 +35,10 @@ import io.queuestarter.internal.base.log.Text;
  * that an outage pauses only the records of that service. <em>Thread-safe.</em>
  * <p>
  * Each circuit breaker uses the configuration of the Resilience4j instance with its name.
- * The breaker of a key, {@code <name>.<key>}, uses that of the common breaker. Without
- * such an instance, a breaker opens after 50 records have timed out or met an outage,
- * without a success in between.
+ * The breaker of a key, {@code <name>.<key>}, uses that of the common breaker. If the key
+ * is a tenant, the registry has a hash in its place, because meters show that name.
+ * Without such an instance, a breaker opens after 50 records have timed out or met an
+ * outage, without a success in between.
  */
 public final class Circuits {
 
@@ -48,6 +52,8 @@ public final class Circuits {
 
 	/** A key or tenant without an attempt for this time may lose its breaker. */
 	static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+	private static final int HASH_BYTES = 6;
 
 	private static final String OTHERS = "others";
 
@@ -68,8 +74,11 @@ public final class Circuits {
 
 	private final Map<String, Circuit> keyed = new ConcurrentHashMap<>();
 
-	/** Circuit breakers that the application has not configured. */
-	private final Set<String> created = ConcurrentHashMap.newKeySet();
+	/**
+	 * For the circuit breakers that the application has not configured, their names in
+	 * the registry.
+	 */
+	private final Map<String, String> created = new ConcurrentHashMap<>();
 
 	private final Circuit common;
 
@@ -104,16 +113,16 @@ public final class Circuits {
 		this.keyFaultLogLimit = new LogLimit(time::nanoTime);
 		this.context = new PauseContext(settings, time, new LogLimit(time::nanoTime), new LogLimit(time::nanoTime),
 				this::changed, () -> this.laneTime, new AtomicInteger(), new FailingKeys());
-		this.common = create(null);
+		this.common = create(null, false);
 	}
 
 	private static Function<ConsumerRecord<byte[], byte[]>, @Nullable String> header(String name) {
 		return (record) -> LenientHeaders.text(record.headers(), name);
 	}
 
-	private Circuit create(@Nullable String key) {
+	private Circuit create(@Nullable String key, boolean isTenant) {
 		String name = (key != null) ? this.settings.name() + "." + key : this.settings.name();
-		return new Circuit(breaker(name), key, this.context, this::hasNoKeys);
+		return new Circuit(name, breaker(name, isTenant), key, this.context, this::hasNoKeys);
 	}
 
 	/**
@@ -129,7 +138,7 @@ public final class Circuits {
 		return this.settings.keyHeader() == null && !this.keyed.isEmpty();
 	}
 
-	private CircuitBreaker breaker(String name) {
+	private CircuitBreaker breaker(String name, boolean isOfTenant) {
 		if (!this.settings.pauses()) {
 			// This breaker is not taken from the registry, because the application may
 			// use the same name there.
@@ -138,8 +147,12 @@ public final class Circuits {
 			return disabled;
 		}
 		return this.registry.find(name).orElseGet(() -> {
-			this.created.add(name);
-			return this.registry.circuitBreaker(name, config());
+			String registered = isOfTenant
+					? this.settings.name() + "." + HexFormat.of()
+						.formatHex(Digests.sha256().digest(name.getBytes(StandardCharsets.UTF_8)), 0, HASH_BYTES)
+					: name;
+			this.created.put(name, registered);
+			return this.registry.circuitBreaker(registered, config());
 		});
 	}
 
@@ -188,7 +201,7 @@ public final class Circuits {
 		try {
 			String name = this.key.apply(record);
 			if (name != null) {
-				return keyed(Text.printable(name));
+				return keyed(name, record);
 			}
 			this.commonUsed = true;
 			return this.common;
@@ -202,7 +215,8 @@ public final class Circuits {
 		}
 	}
 
-	private Circuit keyed(String name) {
+	private Circuit keyed(String key, ConsumerRecord<byte[], byte[]> record) {
+		String name = Text.printable(key);
 		Circuit circuit = this.keyed.get(name);
 		if (circuit != null) {
 			return circuit;
@@ -210,14 +224,20 @@ public final class Circuits {
 		if (this.keyed.size() >= MAX_BREAKERS) {
 			evictIdle();
 		}
-		return this.keyed.computeIfAbsent((this.keyed.size() < MAX_BREAKERS) ? name : OTHERS, this::create);
+		if (this.keyed.size() >= MAX_BREAKERS) {
+			return this.keyed.computeIfAbsent(OTHERS, (same) -> create(OTHERS, false));
+		}
+		String header = this.settings.tenantHeader();
+		return this.keyed.computeIfAbsent(name, (same) -> create(name,
+				header != null && key.equalsIgnoreCase(LenientHeaders.text(record.headers(), header))));
 	}
 
 	private void evictIdle() {
 		this.keyed.values().removeIf((circuit) -> {
 			boolean idle = !circuit.isPaused() && circuit.pauseOfAll().idleNanos(this.time.nanoTime()) >= IDLE_NANOS;
-			if (idle && this.created.remove(circuit.state().name())) {
-				this.registry.remove(circuit.state().name());
+			String registered = idle ? this.created.remove(circuit.state().name()) : null;
+			if (registered != null) {
+				this.registry.remove(registered);
 			}
 			return idle;
 		});
@@ -299,9 +319,10 @@ public final class Circuits {
 	public void release(Set<String> used) {
 		all().map((circuit) -> circuit.state().name())
 			.filter((name) -> !used.contains(name))
-			.filter((name) -> this.created.contains(name) || this.registry.find(name)
+			.filter((name) -> this.created.containsKey(name) || this.registry.find(name)
 				.filter((breaker) -> DEFAULT.equals(breaker.getCircuitBreakerConfig()))
 				.isPresent())
+			.map((name) -> this.created.getOrDefault(name, name))
 			.forEach(this.registry::remove);
 	}
 

@@ -111,11 +111,11 @@ public final class OutagePause {
 	 */
 	private final BriefLock breakerLock = new BriefLock();
 
-	OutagePause(CircuitBreaker breaker, PauseContext context) {
-		this(breaker, null, context, (nanos) -> context.laneTime().get().at(nanos), context.time().nanoTime());
+	OutagePause(String name, CircuitBreaker breaker, PauseContext context) {
+		this(name, breaker, null, context, (nanos) -> context.laneTime().get().at(nanos), context.time().nanoTime());
 	}
 
-	private OutagePause(CircuitBreaker breaker, @Nullable String tenant, PauseContext context,
+	private OutagePause(String name, CircuitBreaker breaker, @Nullable String tenant, PauseContext context,
 			LongUnaryOperator widerClock, long sinceNanos) {
 		this.breaker = breaker;
 		this.tenant = tenant;
@@ -126,7 +126,7 @@ public final class OutagePause {
 		this.lastUsed = this.time.nanoTime();
 		this.widerClock = widerClock;
 		this.observed = new ObservedState(new Stopwatch(false, 0, 0), sinceNanos, 0,
-				new CircuitState(breaker.getName(), false, null, null));
+				new CircuitState(name, false, null, null));
 	}
 
 	/**
@@ -135,9 +135,9 @@ public final class OutagePause {
 	 * tenant.
 	 */
 	OutagePause forTenant(String name) {
-		String breakerName = this.breaker.getName() + "." + (name.isEmpty() ? "(no tenant)" : Text.printable(name));
-		return new OutagePause(CircuitBreaker.of(breakerName, this.breaker.getCircuitBreakerConfig()), name,
-				this.context, this::workingNanos, this.observed.sinceNanos);
+		String breakerName = this.observed.state.name() + "." + (name.isEmpty() ? "(no tenant)" : Text.printable(name));
+		return new OutagePause(breakerName, CircuitBreaker.of(breakerName, this.breaker.getCircuitBreakerConfig()),
+				name, this.context, this::workingNanos, this.observed.sinceNanos);
 	}
 
 	/** Time since an attempt has ended or a trial has started. */
@@ -387,7 +387,7 @@ public final class OutagePause {
 			rethrowIfFatal(ex);
 			this.context.faultLogLimit()
 				.warn(LOGGER, "Circuit breaker '{}' failed to record an outcome; the attempt is not counted: {}",
-						this.breaker.getName(), Errors.describe(ex));
+						this.observed.state.name(), Errors.describe(ex));
 		}
 		finally {
 			if (isLocked) {
@@ -427,7 +427,7 @@ public final class OutagePause {
 	private void changed(boolean paused) {
 		long now = this.time.nanoTime();
 		Throwable error = this.lastError;
-		CircuitState next = new CircuitState(this.breaker.getName(), paused, paused ? this.time.now() : null,
+		CircuitState next = new CircuitState(this.observed.state.name(), paused, paused ? this.time.now() : null,
 				(paused && error != null) ? Errors.describe(error) : null);
 		ObservedState before;
 		this.stateLock.lock();
@@ -474,7 +474,7 @@ public final class OutagePause {
 	}
 
 	private String subject() {
-		return ((this.tenant != null) ? "Tenant '" : "Queue '") + this.breaker.getName() + "'";
+		return ((this.tenant != null) ? "Tenant '" : "Queue '") + this.observed.state.name() + "'";
 	}
 
 	/**

@@ -179,8 +179,9 @@ public final class QueueTopics {
 		return switch (kind) {
 			case DEAD_LETTER -> this.lanes.deadLetterTopics(source);
 			case SIDE -> this.sideTopics.areConfigured() ? Stream.of(this.sideTopics.nameFor(source)) : Stream.empty();
-			case SCHEDULED ->
-				this.sideTopics.areConfigured() ? Stream.of(this.sideTopics.scheduled(source)) : Stream.empty();
+			case SCHEDULED -> (this.sideTopics.areConfigured()
+					&& (this.settings.adopted() == null || this.settings.followsSchedules()))
+							? Stream.of(this.sideTopics.scheduled(source)) : Stream.empty();
 			case FORWARD -> this.settings.lanes().writtenForwardTopics(source).stream();
 		};
 	}

@@ -120,7 +120,7 @@ record AdoptionReport(PlainListener plain, Queue queue, @Nullable ErrorHandlerRu
 						|| this.plain.registration().endpoint().getContainerPostProcessor() != null,
 				"start() and stop() only work on the container in the registry, not on the one that a customizer got");
 
-		add(parts, this.queue.settings().retry().sideTopic() != null,
+		add(parts, this.queue.settings().followsSchedules(),
 				"records may wait in a side topic, so see the guide 'Adopting' before you go back");
 		return parts;
 	}

@@ -18,4 +18,16 @@ public record IdLifetime(String owner, Duration age, boolean isConfigured, Strin
 	/** Stands for no limit. */
 	static final Duration UNLIMITED = Duration.ofDays(99_999);
 
+	private static final String OF_OLDEST_RECORD = "\noldest record";
+
+	/** A second lifetime of a queue, which ends when Kafka deletes that record. */
+	static IdLifetime ofOldestRecord(String owner, Duration age, String reason) {
+		return new IdLifetime(owner + OF_OLDEST_RECORD, age, false, reason);
+	}
+
+	/** Whether it replaces a longer lifetime that its owner has stored before. */
+	boolean replacesLonger() {
+		return this.isConfigured || this.owner.endsWith(OF_OLDEST_RECORD);
+	}
+
 }

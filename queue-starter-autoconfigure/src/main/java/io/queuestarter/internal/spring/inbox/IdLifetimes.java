@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -16,6 +17,7 @@ import java.util.stream.Stream;
 
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.TopicConfig;
 import org.jspecify.annotations.Nullable;
 
@@ -28,9 +30,6 @@ import io.queuestarter.internal.engine.queue.Queue;
 /**
  * Finds out how long the queues with an inbox need their ids, which is as long as their
  * records can come again. <em>Thread-safe.</em>
- *
- * @param queues returns all queues of the application
- * @param configured the retention that the application has set, or {@code null}
  */
 /*
  * A record stays in its source topic for the retention, plus the time for which its
@@ -38,11 +37,29 @@ import io.queuestarter.internal.engine.queue.Queue;
  * so the age of the oldest copy is added. The retention of its topic would say little,
  * because that is often unlimited.
  *
+ * Kafka may keep records for longer than its settings say. While it does, the age of the
+ * oldest one counts, too.
+ *
  * The dead letters of other groups count too, because a merge to the source delivers them
  * to this queue.
  */
-public record IdLifetimes(Supplier<? extends Collection<Queue>> queues,
-		@Nullable Duration configured) implements Supplier<List<IdLifetime>> {
+public final class IdLifetimes implements Supplier<List<IdLifetime>> {
+
+	private final Supplier<? extends Collection<Queue>> queues;
+
+	private final @Nullable Duration configured;
+
+	private final OldestRecords oldestRecords = new OldestRecords();
+
+	/**
+	 * Creates the lifetimes.
+	 * @param queues returns all queues of the application
+	 * @param configured the retention that the application has set, or {@code null}
+	 */
+	public IdLifetimes(Supplier<? extends Collection<Queue>> queues, @Nullable Duration configured) {
+		this.queues = queues;
+		this.configured = configured;
+	}
 
 	/**
 	 * Returns what each queue needs, or nothing while that is unknown. Waits for the
@@ -61,16 +78,18 @@ public record IdLifetimes(Supplier<? extends Collection<Queue>> queues,
 			if (this.configured != null) {
 				lifetimes.add(new IdLifetime(ownerOf(queue), limited(this.configured), true,
 						"kafka-queue.inbox.retention says so"));
+				lifetimes.add(IdLifetime.ofOldestRecord(ownerOf(queue), Duration.ZERO, ""));
 			}
 			else {
 				byCluster.computeIfAbsent(queue.cluster(), (first) -> new ArrayList<>()).add(queue);
 			}
 		}
-		byCluster.forEach((cluster, own) -> lifetimes.addAll(ask(cluster.topics().withDenialBackoff(), own)));
+		byCluster.forEach((cluster, own) -> lifetimes.addAll(ask(cluster, own)));
 		return lifetimes;
 	}
 
-	private static List<IdLifetime> ask(TopicAdmin admin, List<Queue> queues) {
+	private List<IdLifetime> ask(KafkaCluster cluster, List<Queue> queues) {
+		TopicAdmin admin = cluster.topics().withDenialBackoff();
 		// A queue that has not started does not know which topics its pattern matches.
 		Set<String> names = queues.stream().anyMatch((queue) -> queue.topics().hasPattern()) ? admin.names() : Set.of();
 		List<Topics> topics = queues.stream().map((queue) -> Topics.of(queue, names)).toList();
@@ -81,7 +100,16 @@ public record IdLifetimes(Supplier<? extends Collection<Queue>> queues,
 		admin.firstTimestamps(TopicState.visiblePartitionsOf(copies.values()))
 			.forEach((partition, time) -> oldest.merge(partition.topic(), time,
 					(one, other) -> one.isBefore(other) ? one : other));
-		return topics.stream().map((own) -> own.withCopies(own.inSources(sources, configs), copies, oldest)).toList();
+		Map<String, Instant> oldestInSources = this.oldestRecords.of(cluster,
+				sources.values()
+					.stream()
+					.filter((topic) -> topic.allows(AclOperation.READ) && configs.containsKey(topic.name())
+							&& lifetimeIn(configs.get(topic.name())) != null)
+					.toList());
+		return topics.stream().flatMap((own) -> {
+			IdLifetime bySettings = own.withCopies(own.inSources(sources, configs), copies, oldest);
+			return Stream.of(bySettings, own.beyond(bySettings, oldestInSources));
+		}).toList();
 	}
 
 	/** How long a topic can have a record, or null if it has no known limit. */
@@ -148,6 +176,22 @@ public record IdLifetimes(Supplier<? extends Collection<Queue>> queues,
 				}
 			}
 			return longest;
+		}
+
+		/**
+		 * The age of the oldest record in the sources, if the settings allow for less.
+		 */
+		IdLifetime beyond(IdLifetime bySettings, Map<String, Instant> oldest) {
+			String topic = this.sources.stream()
+				.filter(oldest::containsKey)
+				.min(Comparator.comparing(oldest::get))
+				.orElse(null);
+			Instant first = (topic != null) ? oldest.get(topic) : null;
+			Duration age = (first != null) ? Duration.between(first, this.queue.time().brokerNow()) : Duration.ZERO;
+			return IdLifetime.ofOldestRecord(bySettings.owner(),
+					(age.compareTo(bySettings.age()) > 0) ? Duration.ofDays(age.toDays() + 2) : Duration.ZERO,
+					"Kafka has not deleted the oldest records of topic '" + topic
+							+ "', perhaps for a timestamp in the future");
 		}
 
 		IdLifetime withCopies(IdLifetime inSources, Map<String, TopicState> states, Map<String, Instant> oldest) {

@@ -55,7 +55,7 @@ record KeepRows(JdbcTemplate jdbc, String table) {
 				if (row.id.equals(wanted.id) && row.written.plus(Duration.ofDays(1)).isAfter(now)) {
 					isMissing = false;
 				}
-				else if (lifetime.isConfigured() || row.age().equals(IdLifetime.UNLIMITED)
+				else if (lifetime.replacesLonger() || row.age().equals(IdLifetime.UNLIMITED)
 						|| row.age().compareTo(wanted.age()) <= 0) {
 					obsolete.add(row.id);
 				}

@@ -6,27 +6,38 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 import io.queuestarter.QueueException;
+import io.queuestarter.internal.base.cluster.ClusterException;
 import io.queuestarter.internal.base.cluster.LogSpan;
+import io.queuestarter.internal.base.cluster.UnreadableException;
 import io.queuestarter.internal.base.context.StoredHeaders;
+import io.queuestarter.internal.control.browse.resolved.LetterLog;
+import io.queuestarter.internal.control.browse.resolved.LetterLogs;
+import io.queuestarter.internal.control.browse.resolved.Resolved;
 import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.LetterSource;
 import io.queuestarter.internal.control.browse.scan.ReadAccess;
 import io.queuestarter.internal.control.browse.scan.Scan;
 import io.queuestarter.internal.engine.copies.DeadLetterHeaders;
+import io.queuestarter.internal.engine.ledger.AckedSet;
+import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
  * Decides where a dead-letter listener starts in partitions for which its group has no
- * offset, so that it skips the letters from before its first deployment. <em>Consumer
- * thread only.</em>
+ * offset, so that it skips the letters from before its first deployment, and those that
+ * are resolved by then. <em>Thread-safe</em> for consumers with different partitions.
  */
 /*
  * Such a group is new, or its offsets have expired. The letters show which, because a
@@ -36,6 +47,8 @@ import io.queuestarter.internal.engine.queue.Queue;
  * at 7. The source queue, which writes the letters, need not wait for this search.
  */
 final class FirstOffsets {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(FirstOffsets.class);
 
 	/**
 	 * Longest scan in one call. A longer search throws a timeout, and the next call
@@ -47,15 +60,19 @@ final class FirstOffsets {
 
 	private final Queue sourceQueue;
 
-	private final Instant started;
+	/** Null if the listener also wants the old letters. */
+	private final @Nullable Instant started;
+
+	/** The resolved letters for which the first commit of a partition had no room. */
+	private final Map<TopicPartition, Overflow> overflows = new ConcurrentHashMap<>();
 
 	/**
 	 * For each partition of an unfinished search, the offset below which all letters are
 	 * old.
 	 */
-	private final Map<TopicPartition, Long> skippedUpTo = new HashMap<>();
+	private final Map<TopicPartition, Long> skippedUpTo = new ConcurrentHashMap<>();
 
-	FirstOffsets(Queue sourceQueue, Instant started) {
+	FirstOffsets(Queue sourceQueue, @Nullable Instant started) {
 		this.sourceQueue = sourceQueue;
 		this.started = started;
 	}
@@ -90,21 +107,62 @@ final class FirstOffsets {
 				this.skippedUpTo.merge(partition, span.start(), Math::max);
 				ends.put(partition, span.end());
 			});
-			skipOldLetters(scanner, ends);
+			if (this.started != null) {
+				skipOldLetters(scanner, ends, this.started);
+			}
+			Map<TopicPartition, LetterLog> logs = logs(partitions, scanner);
+			partitions.forEach((partition) -> starts.put(partition, startOf(partition, logs.get(partition))));
 		}
 		catch (QueueException ex) {
 			throw new TimeoutException("The old dead letters could not be read: " + ex.getMessage(), ex);
 		}
-		partitions.forEach((partition) -> starts.put(partition,
-				new OffsetAndMetadata(this.skippedUpTo.getOrDefault(partition, 0L))));
 		return starts;
+	}
+
+	private Map<TopicPartition, LetterLog> logs(List<TopicPartition> partitions, LetterScanner scanner) {
+		LetterSource source = LetterSource.of(this.sourceQueue)
+			.only(partitions.stream().map(TopicPartition::topic).toList());
+		try {
+			return new LetterLogs(source.access(), List.of(source), TIMEOUT, true).of(source, () -> scanner);
+		}
+		catch (ClusterException ex) {
+			if (!ex.isDenied() && !ex.isUnsupported()) {
+				throw ex;
+			}
+			LOGGER.debug("Without access to the group of the jobs, no letter can be resolved", ex);
+		}
+		catch (UnreadableException ex) {
+			LOGGER.debug("All letters count as unresolved; the source queue has a finding", ex);
+		}
+		return Map.of();
+	}
+
+	private OffsetAndMetadata startOf(TopicPartition partition, @Nullable LetterLog log) {
+		long first = this.skippedUpTo.getOrDefault(partition, 0L);
+		if (log == null) {
+			return new OffsetAndMetadata(first);
+		}
+		long watermark = log.resolved().nextUnresolved(first);
+		AckedSetCodec.Encoded resolved = new AckedSetCodec().encode(watermark,
+				new AckedSet(log.resolved().above(), watermark));
+		if (resolved.truncated()) {
+			this.overflows.put(partition, new Overflow(log.resolved(), this.sourceQueue.time().brokerNow()));
+		}
+		return new OffsetAndMetadata(watermark, resolved.text());
+	}
+
+	/** Whether a letter was resolved before the listener began. */
+	boolean skips(DeadLetter letter) {
+		Overflow overflow = this.overflows.get(letter.partition());
+		return overflow != null && overflow.resolved().contains(letter.offset())
+				&& letter.timestamp().isBefore(overflow.time());
 	}
 
 	/**
 	 * Advances {@code skippedUpTo} to the first new letter of each partition, or to its
 	 * end. Throws a timeout if the scan has not come that far.
 	 */
-	private void skipOldLetters(LetterScanner scanner, Map<TopicPartition, Long> ends) {
+	private void skipOldLetters(LetterScanner scanner, Map<TopicPartition, Long> ends, Instant since) {
 		LetterSource source = LetterSource.of(this.sourceQueue);
 		Map<TopicPartition, Long> positions = new HashMap<>(this.skippedUpTo);
 		positions.keySet().retainAll(ends.keySet());
@@ -113,7 +171,7 @@ final class FirstOffsets {
 			// A letter of another queue also ends the search if it is marked for this
 			// listener's group, because a commit past it would hide it from that queue's
 			// listener.
-			if ((isNew(letter) && source.owns(letter)) || isMarkedFor(this.sourceQueue, letter)) {
+			if ((isNew(letter, since) && source.owns(letter)) || isMarkedFor(this.sourceQueue, letter)) {
 				firstNew.putIfAbsent(letter.partition(), letter.offset());
 			}
 			return firstNew.size() < ends.size();
@@ -129,9 +187,9 @@ final class FirstOffsets {
 		}
 	}
 
-	private boolean isNew(DeadLetter letter) {
+	private static boolean isNew(DeadLetter letter, Instant since) {
 		return letter.record().headers().lastHeader(DeadLetterHeaders.NOTIFY) != null
-				|| !letter.timestamp().isBefore(this.started);
+				|| !letter.timestamp().isBefore(since);
 	}
 
 	/**
@@ -140,6 +198,10 @@ final class FirstOffsets {
 	static boolean isMarkedFor(Queue queue, DeadLetter letter) {
 		return StoredHeaders.text(letter.record().headers(), DeadLetterHeaders.NOTIFY)
 			.equals(queue.copyWriter().listenerGroup());
+	}
+
+	/** The time tells its letters from those of a topic that was created again. */
+	private record Overflow(Resolved resolved, Instant time) {
 	}
 
 }

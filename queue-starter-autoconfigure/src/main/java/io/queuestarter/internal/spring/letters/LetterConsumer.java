@@ -39,7 +39,7 @@ final class LetterConsumer implements InvocationHandler {
 
 	private final Queue sourceQueue;
 
-	private final @Nullable FirstOffsets firstOffsets;
+	private final FirstOffsets firstOffsets;
 
 	private final FormerLetterTopics formerTopics;
 
@@ -54,9 +54,8 @@ final class LetterConsumer implements InvocationHandler {
 	/**
 	 * Wraps a consumer.
 	 * @param sourceQueue the queue that writes the dead letters
-	 * @param firstOffsets {@code null} to read the old letters too
 	 */
-	LetterConsumer(Consumer<byte[], byte[]> kafka, Queue sourceQueue, @Nullable FirstOffsets firstOffsets,
+	LetterConsumer(Consumer<byte[], byte[]> kafka, Queue sourceQueue, FirstOffsets firstOffsets,
 			FormerLetterTopics formerTopics) {
 		this.formerTopics = formerTopics;
 		this.kafka = kafka;
@@ -79,7 +78,7 @@ final class LetterConsumer implements InvocationHandler {
 				&& arguments[arguments.length - 1] instanceof ConsumerRebalanceListener listener) {
 			this.rebalanceListener = listener;
 		}
-		if (method.getName().equals("committed") && this.firstOffsets != null) {
+		if (method.getName().equals("committed")) {
 			return this.firstOffsets.committed(this.kafka, (Set<TopicPartition>) arguments[0]);
 		}
 		return ReflectionUtils.invokeMethod(method, this.kafka, arguments);

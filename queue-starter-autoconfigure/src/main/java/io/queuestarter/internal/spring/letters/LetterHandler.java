@@ -2,7 +2,6 @@ package io.queuestarter.internal.spring.letters;
 
 import java.lang.reflect.Method;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +18,6 @@ import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueException;
-import io.queuestarter.QueuePartialCommitException;
 import io.queuestarter.internal.base.cluster.Consumers;
 import io.queuestarter.internal.base.context.ContextRules;
 import io.queuestarter.internal.base.context.LenientHeaders;
@@ -56,7 +54,7 @@ final class LetterHandler implements Handler {
 
 	private final SingletonSupplier<LetterSource> source;
 
-	private final Instant created;
+	private final FirstOffsets firstOffsets;
 
 	private final AtomicBoolean hasLoggedSharedGroup = new AtomicBoolean();
 
@@ -64,7 +62,8 @@ final class LetterHandler implements Handler {
 	private volatile @Nullable MergedLetters merges;
 
 	LetterHandler(BoundQueue bound, List<LetterMethod> methods) {
-		this.created = bound.queue().time().now();
+		this.firstOffsets = new FirstOffsets(bound.queue(),
+				methods.get(0).includesOld() ? null : bound.queue().time().now());
 		this.sourceQueue = bound.queue();
 		this.methods = methods;
 		this.source = SingletonSupplier.of(() -> LetterSource.of(this.sourceQueue));
@@ -113,7 +112,7 @@ final class LetterHandler implements Handler {
 		// After a partial commit, the handler's work is stored, so a listener must not
 		// undo it.
 		return isForOtherListener(letter)
-				|| (isOwn(letter) && !QueuePartialCommitException.class.getName().equals(letter.exception()));
+				|| (isOwn(letter) && !letter.isPartialCommit() && !this.firstOffsets.skips(letter));
 	}
 
 	private boolean isOwn(DeadLetter letter) {
@@ -168,8 +167,7 @@ final class LetterHandler implements Handler {
 	@Override
 	public Consumer<byte[], byte[]> wrap(Consumer<byte[], byte[]> consumer) {
 		this.merges = new MergedLetters(this.sourceQueue);
-		return Consumers.proxy(new LetterConsumer(consumer, this.sourceQueue,
-				this.methods.get(0).includesOld() ? null : new FirstOffsets(this.sourceQueue, this.created),
+		return Consumers.proxy(new LetterConsumer(consumer, this.sourceQueue, this.firstOffsets,
 				new FormerLetterTopics(this.sourceQueue, this::isOwn)));
 	}
 

@@ -22,6 +22,7 @@ import org.springframework.boot.ssl.SslBundle;
 
 import io.queuestarter.QueueContext;
 import io.queuestarter.internal.base.clock.TimeSource;
+import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.internal.spring.push.Answer.Verdict;
 import io.queuestarter.push.EndpointException;
 
@@ -50,7 +51,7 @@ final class HttpEndpoint implements Endpoint {
 	HttpEndpoint(PushUrl url, Supplier<@Nullable SslBundle> certificates) {
 		this.connections = new Connections<>(certificates, (ssl) -> open(url, ssl), HttpClient::shutdown);
 		this.url = url;
-		this.text = "POST " + url.uri().getScheme() + "://" + url.uri().getRawAuthority() + url.uri().getRawPath();
+		this.text = "POST " + Text.server(url.uri());
 	}
 
 	/**
@@ -155,7 +156,8 @@ final class HttpEndpoint implements Endpoint {
 			case 400, 413, 415, 422, 431 -> Verdict.BAD_RECORD;
 			default -> (status >= 200 && status < 300) ? Verdict.DONE : Verdict.FAILED;
 		};
-		Answer answer = new Answer(verdict, this.text + " answered " + status + (body.isBlank() ? "" : ": " + body),
+		Answer answer = new Answer(verdict,
+				this.text + " answered " + status + (body.isBlank() ? "" : ": " + this.url.hiddenIn(body)),
 				(wait != null) ? RetryAfter.of(wait, TimeSource.SYSTEM.now()) : null);
 		// The client does not pass trailers on, and this one may ask for a retry.
 		if (Answer.wordsIn(head.headers().allValues("Trailer")).contains(Answer.ACTION)) {

@@ -5,6 +5,7 @@ import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.UnknownHostException;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.regex.Matcher;
@@ -48,6 +49,16 @@ public record PushUrl(URI uri, String host, int port) {
 	public boolean hasServerOf(PushUrl other) {
 		return this.uri.getScheme().equals(other.uri.getScheme()) && this.host.equalsIgnoreCase(other.host)
 				&& portOrDefault() == other.portOrDefault();
+	}
+
+	/** A text without the path and query, which an error page may quote. */
+	String hiddenIn(String text) {
+		String rest = text;
+		for (String part : Arrays.asList(this.uri.getRawQuery(), this.uri.getQuery(), this.uri.getRawPath(),
+				this.uri.getPath())) {
+			rest = (part != null && part.length() > 1) ? rest.replace(part, "***") : rest;
+		}
+		return rest;
 	}
 
 	private int portOrDefault() {

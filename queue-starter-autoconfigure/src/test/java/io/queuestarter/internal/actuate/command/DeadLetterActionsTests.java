@@ -314,7 +314,7 @@ class DeadLetterActionsTests {
 				post("purging", "action", "purge", "dryRun", false, "exception", "Expired", "confirm", topic)
 					.at("/job/id"));
 		assertThat(marked.moved()).isEqualTo(1);
-		assertThat(Broker.records(topic)).hasSize(2);
+		assertThat(Broker.letters(topic)).hasSize(2);
 		JobView deleted = await(
 				post("purging", "action", "purge", "dryRun", false, "planId", plan, "confirm", "delete " + topic)
 					.at("/job/id"));
@@ -368,7 +368,7 @@ class DeadLetterActionsTests {
 
 		assertThat(List.of(plan.at("/plan/toMove"), plan.at("/plan/notDeleted"))).containsExactly("2", "1");
 		assertThat(List.of(job.moved(), job.notDeleted())).containsExactly(2L, 1L);
-		assertThat(Broker.records(topic)).hasSize(3);
+		assertThat(Broker.letters(topic)).hasSize(3);
 		assertThat(this.http.get("queuedlq/left").at("/matched")).isEqualTo("0");
 		assertThat(this.http.get("queuedlq/right").at("/matched")).isEqualTo("3");
 	}
@@ -402,7 +402,7 @@ class DeadLetterActionsTests {
 			.at("/job/id");
 		assertThat(await(id).moved()).isEqualTo(1);
 		assertThat(handlers().of("replaying")).containsExactly("good-2 1", " 1");
-		assertThat(Broker.records(topic("replaying") + "-dlq")).extracting((record) -> new String(record.value()))
+		assertThat(Broker.letters(topic("replaying") + "-dlq")).extracting((record) -> new String(record.value()))
 			.containsExactly("bad-1", "bad-2", "bad-3");
 		assertThat(this.http.get("queuedlq/replaying").at("/matched")).isEqualTo("1");
 	}

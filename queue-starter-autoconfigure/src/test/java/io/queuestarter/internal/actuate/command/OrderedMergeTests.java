@@ -165,7 +165,7 @@ class OrderedMergeTests {
 
 			assertThat(List.of(toSource.at("/plan/toMove"), ended.at("/moved"), ended.at("/skipped/superseded")))
 				.containsExactly("1", "0", "1");
-			assertThat(Broker.records(this.topic + "-dlq"))
+			assertThat(Broker.letters(this.topic + "-dlq"))
 				.filteredOn((letter) -> DeadLetter.of(letter).originTopic() != null)
 				.hasSize(3);
 			assertThat(plan(http, "target", "source").at("/plan/toMove")).isEqualTo("2");

@@ -145,7 +145,7 @@ class ExactJobTests {
 			assertThat(RigService.patiently().until(() -> planner.plan(queue, purge), Plan::complete).toMove())
 				.isEqualTo(rest);
 			assertThat(desk.run(PURGE_ALL)).isEqualTo(rest);
-			assertThat(Broker.records(this.topic + "-dlq")).isEmpty();
+			assertThat(Broker.letters(this.topic + "-dlq")).isEmpty();
 		}
 	}
 

@@ -225,7 +225,7 @@ class MergeFaultTests {
 			JobView ended = await(app, job.id());
 
 			assertThat(ended.moved()).isZero();
-			assertThat(Broker.records(topic + "-dlq")).hasSize(1);
+			assertThat(Broker.letters(topic + "-dlq")).hasSize(1);
 			assertThat(unresolved(topic, 1)).isEqualTo(1);
 		}
 	}
@@ -316,7 +316,7 @@ class MergeFaultTests {
 
 		try (QueueApp app = app(topic).start()) {
 			replayFirst(app, JobTarget.SOURCE, new Edit(bytes("bad"), Map.of()));
-			QueueApp.eventually().until(() -> Broker.records(topic + "-dlq").size() == 2);
+			QueueApp.eventually().until(() -> Broker.letters(topic + "-dlq").size() == 2);
 
 			JobView job = merge(app, LetterFilter.NONE);
 			assertThat(job.skipped()).isEmpty();

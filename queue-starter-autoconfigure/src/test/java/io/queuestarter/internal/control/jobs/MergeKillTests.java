@@ -90,7 +90,7 @@ class MergeKillTests {
 
 	private static void assertOnlyLettersOfTheJobAreInDoubt(QueueApp idle, String topic, List<String> handled) {
 		// These letters name no original, so each is its own.
-		Map<String, Origin> letters = Broker.records(topic + "-dlq")
+		Map<String, Origin> letters = Broker.letters(topic + "-dlq")
 			.stream()
 			.collect(Collectors.toMap((letter) -> letter.partition() + "@" + letter.offset(), Origin::ofCopy));
 		List<Origin> lastRun = handled.subList(handled.size() - 50, handled.size()).stream().map(letters::get).toList();

@@ -66,7 +66,7 @@ class PatternTests {
 
 			assertThat(app.queue("greedy").partitions()).extracting((view) -> view.partition().topic())
 				.containsExactly(topic);
-			assertThat(Broker.records(topic + "-dlq")).hasSize(1);
+			assertThat(Broker.letters(topic + "-dlq")).hasSize(1);
 		}
 	}
 
@@ -82,7 +82,7 @@ class PatternTests {
 
 			Broker.send(topic, null, "bad");
 			QueueApp.eventually().until(() -> Broker.committedOffset("greedy", topic, 0) == 2);
-			assertThat(Broker.records(topic + "-dlq")).hasSize(1);
+			assertThat(Broker.letters(topic + "-dlq")).hasSize(1);
 		}
 	}
 

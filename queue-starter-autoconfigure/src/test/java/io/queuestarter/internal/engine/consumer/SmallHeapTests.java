@@ -22,6 +22,7 @@ import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.ChildJvm;
 import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.SmallHeapWorker;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -48,6 +49,28 @@ class SmallHeapTests {
 				.noneMatch((line) -> line.contains("OutOfMemoryError"))
 				.contains(SmallHeapWorker.DONE);
 			assertThat(Broker.committedSum(topic, topic)).isEqualTo(count);
+		}
+	}
+
+	@Test
+	@Variant(of = "eightQueuesShareTheHeap")
+	void latestRunsLargeDocumentsThatCompressWell(@TempDir Path folder) {
+		String topic = Broker.newTopic("heap", 1);
+		try (KafkaProducer<byte[], byte[]> producer = new KafkaProducer<>(
+				Map.of("bootstrap.servers", Broker.bootstrap(), "compression.type", "zstd"), new ByteArraySerializer(),
+				new ByteArraySerializer())) {
+			IntStream.range(0, 3_000)
+				.forEach((number) -> producer
+					.send(new ProducerRecord<>(topic, Broker.bytes("key" + number), new byte[250_000])));
+		}
+
+		try (ChildJvm worker = ChildJvm.start(List.of("-Xmx512m", "-XX:+ExitOnOutOfMemoryError",
+				"-Dkafka-queue.defaults.ordering=latest", "-cp", System.getProperty("java.class.path"),
+				SmallHeapWorker.class.getName(), Broker.bootstrap(), topic, "3000", "false"),
+				folder.resolve("output"))) {
+			Awaitility.await().atMost(Duration.ofMinutes(12)).until(() -> !worker.isAlive());
+
+			assertThat(worker.output()).contains(SmallHeapWorker.DONE);
 		}
 	}
 

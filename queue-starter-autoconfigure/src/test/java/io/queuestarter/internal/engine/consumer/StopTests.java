@@ -195,7 +195,7 @@ class StopTests {
 			third.release();
 			closed.orTimeout(20, TimeUnit.SECONDS).join();
 
-			List<ConsumerRecord<byte[], byte[]>> dead = Broker.records(trial.topic() + "-dlq");
+			List<ConsumerRecord<byte[], byte[]>> dead = Broker.letters(trial.topic() + "-dlq");
 			assertThat(dead).singleElement()
 				.satisfies((letter) -> assertThat(letter.headers().lastHeader(KafkaHeaders.DLT_EXCEPTION_FQCN).value())
 					.asString(StandardCharsets.UTF_8)

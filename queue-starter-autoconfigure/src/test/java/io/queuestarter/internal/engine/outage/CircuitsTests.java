@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -56,6 +57,25 @@ class CircuitsTests {
 		assertThat(circuit.state().reason()).startsWith("java.lang.IllegalStateException at ");
 		assertThat(output).containsOnlyOnce(
 				"Queue 'orders' paused after repeated failures, last: java.lang.IllegalStateException at ");
+	}
+
+	@Test
+	void registryHasOnlyAHashOfAKeyThatIsATenant() {
+		this.registry.circuitBreaker("orders.configured");
+		Circuits circuits = new Circuits(
+				new OutageSettings("orders", "provider", "tenant", true, true, false, false, false), this.registry,
+				null, this.clock);
+		for (String names : List.of("acme acme", "configured configured", "visa acme")) {
+			ConsumerRecord<byte[], byte[]> record = new ConsumerRecord<>("trips", 0, 0, null, null);
+			record.headers().add("provider", names.split(" ")[0].getBytes(StandardCharsets.UTF_8));
+			record.headers().add("tenant", names.split(" ")[1].getBytes(StandardCharsets.UTF_8));
+			assertThat(circuits.of(record).state().name()).isEqualTo("orders." + names.split(" ")[0]);
+		}
+
+		assertThat(this.registry.getAllCircuitBreakers()).map((breaker) -> breaker.getName())
+			.containsExactlyInAnyOrder("orders", "orders.44090656db01", "orders.configured", "orders.visa");
+		circuits.release(Set.of());
+		assertThat(this.registry.getAllCircuitBreakers()).hasSize(1);
 	}
 
 	@Test

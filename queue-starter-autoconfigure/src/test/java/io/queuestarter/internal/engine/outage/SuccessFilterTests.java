@@ -88,7 +88,7 @@ class SuccessFilterTests {
 	}
 
 	private static OutageSettings settings(String name, boolean reportsAll) {
-		return new OutageSettings(name, null, true, true, false, false, reportsAll);
+		return new OutageSettings(name, null, null, true, true, false, false, reportsAll);
 	}
 
 	private Circuit circuit(OutageSettings settings) {

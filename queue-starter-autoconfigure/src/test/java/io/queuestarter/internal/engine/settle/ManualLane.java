@@ -108,7 +108,7 @@ final class ManualLane implements CopyWriter {
 		this.dispatcher = new Dispatcher<>(slots, 0, Runnable::run, this::run, () -> {
 		}, order, null, has(Option.TENANTS) ? new Tenancy<>(Delivery::tenant, slots, null, () -> 0) : null);
 		this.circuits = new Circuits(
-				new OutageSettings("orders", "provider", !has(Option.NO_PAUSES), true, false, false, true),
+				new OutageSettings("orders", "provider", null, !has(Option.NO_PAUSES), true, false, false, true),
 				CircuitBreakerRegistry.ofDefaults(), null, this.clock);
 		ParkedRecords parkedRecords = new ParkedRecords(this.timer, this.dispatcher, this.clock);
 		this.stuckHandlers = new StuckHandlers(this.dispatcher, Duration.ofSeconds(5), 1, this.clock);

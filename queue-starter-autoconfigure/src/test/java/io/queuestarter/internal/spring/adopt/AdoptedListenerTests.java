@@ -45,6 +45,7 @@ import io.queuestarter.QueueSchedule;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.queue.QueueState;
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
 
@@ -154,9 +155,7 @@ class AdoptedListenerTests {
 			assertThat(app.queue(this.topic).copyWriter().counts().published()).isZero();
 		}
 		assertThat(this.calls).hasSize(303).startsWith("fails", "fails", "scheduled");
-		assertThat(Broker.await(Broker.admin().listTopics().names()))
-			.filteredOn((name) -> name.startsWith(this.topic + "-"))
-			.containsExactly(this.topic + "-dlq");
+		assertThat(DeadLetter.count(this.topic + "-" + this.topic + "-retry")).isZero();
 	}
 
 	@Test

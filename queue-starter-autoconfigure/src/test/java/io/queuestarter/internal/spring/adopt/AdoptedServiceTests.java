@@ -96,7 +96,7 @@ class AdoptedServiceTests {
 
 			assertThat(app.bean(JdbcTemplate.class).queryForList("select trip from booked", String.class))
 				.containsExactly("a", "c");
-			assertThat(Broker.records(topic + "-dlq")).hasSize(1);
+			assertThat(Broker.letters(topic + "-dlq")).hasSize(1);
 		}
 	}
 

@@ -89,7 +89,8 @@ class AdoptionStartupTests {
 				assertThat(settings.timeout()).hasMillis(Integer.MAX_VALUE);
 				assertThat(settings.delay()).isZero();
 				assertThat(queue.servedLanes()).isEmpty();
-				assertThat(queue.topics().targets()).extracting(TargetTopic::name).containsExactly("letters");
+				assertThat(queue.topics().targets()).extracting(TargetTopic::name)
+					.containsExactly("letters", "trips-billing-retry");
 				assertThat(queue.isStarted()).isFalse();
 			});
 	}

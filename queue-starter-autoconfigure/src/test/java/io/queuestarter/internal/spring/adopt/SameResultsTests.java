@@ -67,7 +67,7 @@ class SameResultsTests {
 			assertThat(pair.adopted.rebalances).isEqualTo(pair.plain.rebalances);
 			assertThat(pair.adopted.mostAtOnce).hasValue(1);
 			if (pair.plain.knowsSkipped) {
-				assertThat(Broker.records(pair.plain.bean.topic + "-dlq"))
+				assertThat(Broker.letters(pair.plain.bean.topic + "-dlq"))
 					.map((letter) -> new String(letter.key(), StandardCharsets.UTF_8))
 					.containsExactlyInAnyOrderElementsOf(pair.plain.skipped);
 			}

@@ -4,8 +4,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 
+import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -60,6 +63,31 @@ class IdLifetimesTests {
 				.untilAsserted(() -> assertThat(jdbc
 					.queryForList("SELECT TRIM(id) FROM kafka_queue_inbox WHERE id LIKE '%days%'", String.class))
 					.containsExactly("20 days"));
+		}
+	}
+
+	/** Its timestamp was 25 days ahead when it was sent, a month ago. */
+	@Test
+	void recordFromTheFutureKeepsTheIdsOfThoseBehindItUntilKafkaDeletesThem() {
+		keepRecordsFor(7);
+		for (int days : List.of(5, 30, 0)) {
+			Broker.send(new ProducerRecord<>(this.topic, 0, Instant.now().minus(Duration.ofDays(days)).toEpochMilli(),
+					null, Broker.bytes("1")));
+		}
+		try (QueueApp app = app(Payments.class).start()) {
+			IdLifetimes lifetimes = new IdLifetimes(() -> List.of(app.queue("letters")), null);
+			Supplier<Long> days = () -> lifetimes.get()
+				.stream()
+				.mapToLong((each) -> each.age().toDays())
+				.max()
+				.orElseThrow();
+			assertThat(days.get()).isEqualTo(32);
+
+			Broker.await(Broker.admin()
+				.deleteRecords(Map.of(new TopicPartition(this.topic, 0), RecordsToDelete.beforeOffset(2)))
+				.all());
+
+			assertThat(days.get()).isEqualTo(14);
 		}
 	}
 

@@ -138,7 +138,7 @@ class InboxTransactionTests {
 	}
 
 	private List<String> messages() {
-		return Broker.records(this.topic + "-dlq").stream().map((letter) -> DeadLetter.of(letter).message()).toList();
+		return Broker.letters(this.topic + "-dlq").stream().map((letter) -> DeadLetter.of(letter).message()).toList();
 	}
 
 	@Configuration(proxyBeanMethods = false)

@@ -139,9 +139,10 @@ class DeadLetterListenerTests {
 			assertThat(Charges.runJob(app, JobAction.MERGE, JobTarget.HANDLER)).isEqualTo(1);
 			DeadLetter.await(this.topic, 3).forEach((letter) -> Broker.send(copyOf(letter)));
 			Broker.send(this.letters, null, "of an unknown program");
+			int end = (int) DeadLetter.count(this.letters);
 
-			assertThat(callsOf(app, 7)).containsExactly("nack trip 0", "nack trip 1");
-			assertThat(callsOf(neighbour, 7)).as("without an inbox").containsExactly("nack trip 0", "nack trip 0");
+			assertThat(callsOf(app, end)).containsExactly("nack trip 0", "nack trip 1");
+			assertThat(callsOf(neighbour, end)).as("without an inbox").containsExactly("nack trip 0", "nack trip 0");
 		}
 	}
 

@@ -78,7 +78,7 @@ class TracingAgentTests {
 					.hasSizeGreaterThan(RECORDS)
 					.allSatisfy(TracingAgentTests::hasItsOwnTrace);
 			}
-			assertThat(Broker.records(this.topic + "-dlq")).isNotEmpty().allSatisfy(TracingAgentTests::hasItsOwnTrace);
+			assertThat(Broker.letters(this.topic + "-dlq")).isNotEmpty().allSatisfy(TracingAgentTests::hasItsOwnTrace);
 			for (String id : List.of("adopted-batch", "queue-batch")) {
 				assertThat(sent.get(id)).as(id)
 					.isNotEmpty()

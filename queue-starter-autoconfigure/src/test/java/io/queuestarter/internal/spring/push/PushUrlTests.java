@@ -2,6 +2,7 @@ package io.queuestarter.internal.spring.push;
 
 import java.net.InetAddress;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -11,6 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptContext;
 import io.queuestarter.testkit.Variant;
 
@@ -52,6 +54,34 @@ class PushUrlTests {
 			"https://test.billing/trips, false" })
 	void serverIsSchemeHostAndPort(String other, boolean isSame) {
 		assertThat(url(other).hasServerOf(url("https://billing/trips"))).isEqualTo(isSame);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "https://hooks.example/services/T0/s3cret?token=s3cret, https://hooks.example",
+			"http://billing:9001?s3cret, http://billing:9001", "http://ann:s3cret@billing/s3cret, http://***@billing",
+			"hooks.example/s3cret, hooks.example" })
+	void onlyTheServerIsNamed(String url, String shown) {
+		assertThat(Text.server(URI.create(url))).isEqualTo(shown);
+	}
+
+	@Test
+	void answerHasNoPathEvenIfItsBodyQuotesIt() throws Exception {
+		AttemptContext attempt = mock();
+		given(attempt.remaining()).willReturn(Duration.ofMinutes(1));
+		try (HttpService service = new HttpService().answering((exchange) -> {
+			byte[] body = ("Cannot POST " + exchange.getRequestURI()).getBytes(StandardCharsets.UTF_8);
+			exchange.sendResponseHeaders(404, body.length);
+			exchange.getResponseBody().write(body);
+			exchange.close();
+		});
+				Endpoint endpoint = new HttpEndpoint(
+						url("http://localhost:" + service.port() + "/hooks/s3cret?t=s3cret"), () -> null)) {
+			Answer answer = endpoint.send(new Endpoint.Request(Map.of(), new byte[1], attempt, () -> {
+			})).get(1, TimeUnit.MINUTES);
+
+			assertThat(answer.text())
+				.isEqualTo("POST http://localhost:" + service.port() + " answered 404: Cannot POST ***?***");
+		}
 	}
 
 	@Test

@@ -68,7 +68,7 @@ class ReceiverTests {
 			QueueApp.eventually().until(() -> Broker.committedOffset(topic, topic, 0) == 8);
 
 			assertThat(receiver.lines()).as("one call for each").hasSize(8);
-			assertThat(Broker.records(topic + "-dlq"))
+			assertThat(Broker.letters(topic + "-dlq"))
 				.map((letter) -> new String(letter.value(), StandardCharsets.UTF_8))
 				.containsExactlyInAnyOrderElementsOf(dead);
 		}

@@ -17,6 +17,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 
 import io.queuestarter.QueueException;
+import io.queuestarter.internal.base.clock.Deadline;
 import io.queuestarter.internal.base.cluster.GroupAdmin;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.base.cluster.LogSpan;
@@ -27,6 +28,7 @@ import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.LetterSource;
 import io.queuestarter.internal.control.browse.scan.ReadAccess;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
+import io.queuestarter.internal.engine.ledger.PartitionStamp;
 
 /**
  * Reads the current state of the dead-letter partitions of several queues: their start
@@ -106,6 +108,7 @@ public final class LetterLogs {
 		UnreadableCommits.requireReadable(source, own, stored);
 		Map<TopicPartition, OffsetRanges> noted = ResolvedNotes.read(source, stored, scanner, this.timeout);
 		Map<TopicPartition, LetterLog> logs = new HashMap<>();
+		Deadline deadline = new Deadline(this.timeout, source.cluster().time()::nanoTime);
 		for (TopicState topic : own) {
 			for (TopicPartition partition : topic.partitions()) {
 				LogSpan span = span(partition);
@@ -114,8 +117,11 @@ public final class LetterLogs {
 				long end = (commit != null && commit.offset() > span.end())
 						? this.admin.offsets(List.of(partition), OffsetSpec.latest()).getOrDefault(partition, 0L)
 						: span.end();
-				logs.put(partition, new LetterLog(Objects.requireNonNull(topic.id()), span,
-						Resolved.of(commit, noted.get(partition), end)));
+				Resolved resolved = Resolved.counts(commit, end) ? Resolved.of(commit, noted.get(partition), end)
+						: ResolvedBackup.of(source)
+							.restore(source, partition, PartitionStamp.of(topic.identity(), partition.partition()),
+									span, deadline.remaining());
+				logs.put(partition, new LetterLog(Objects.requireNonNull(topic.id()), span, resolved));
 			}
 		}
 		return logs;

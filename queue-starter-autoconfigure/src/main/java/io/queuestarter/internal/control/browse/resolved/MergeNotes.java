@@ -8,11 +8,11 @@ import java.util.Map;
 
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
+import io.queuestarter.internal.engine.ledger.PartitionStamp;
 
 /**
  * The notes of one dead-letter partition in which merges tell the dead-letter listener
@@ -80,11 +80,9 @@ public final class MergeNotes {
 			List<Long> letters) {
 		OffsetRanges.Builder listed = new OffsetRanges.Builder();
 		letters.stream().sorted().forEach((offset) -> listed.add(offset + 1, offset + 1));
-		List<ProducerRecord<byte[], byte[]>> notes = ResolvedNotes.of(group, partition, listed.build());
-		notes.forEach((note) -> note.headers()
-			.remove(KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP)
-			.add(KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP, writerOf(group).getBytes(StandardCharsets.UTF_8))
-			.add(HEADER, statement.getBytes(StandardCharsets.UTF_8)));
+		List<ProducerRecord<byte[], byte[]>> notes = ResolvedNotes.of(group, writerOf(group), partition,
+				PartitionStamp.NONE, listed.build());
+		notes.forEach((note) -> note.headers().add(HEADER, statement.getBytes(StandardCharsets.UTF_8)));
 		return notes;
 	}
 

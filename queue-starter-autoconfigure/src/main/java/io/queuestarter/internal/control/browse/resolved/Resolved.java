@@ -5,6 +5,7 @@ import java.util.List;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.base.cluster.UnreadableException;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 
@@ -33,7 +34,7 @@ public record Resolved(long watermark, OffsetRanges above) {
 	/**
 	 * Decodes a committed offset. Commits without metadata are ignored: they were not
 	 * written by a job. Commits beyond the end offset are ignored too: the topic was
-	 * created again. Their dead letters count as unresolved, so none is hidden. Check for
+	 * created again. Only a {@link ResolvedBackup} can resolve their letters. Check for
 	 * {@link UnreadableCommits} first.
 	 * @param commit the committed offset, or {@code null} if there is none
 	 * @param noted the offsets in the commit's notes, or {@code null} if it has none.
@@ -41,7 +42,7 @@ public record Resolved(long watermark, OffsetRanges above) {
 	 * @param end end offset of the partition
 	 */
 	public static Resolved of(@Nullable OffsetAndMetadata commit, @Nullable OffsetRanges noted, long end) {
-		if (commit == null || commit.metadata().isEmpty() || commit.offset() > end) {
+		if (commit == null || !counts(commit, end)) {
 			return NOTHING;
 		}
 		OffsetRanges listed = ResolvedCommit.read(commit)
@@ -51,6 +52,21 @@ public record Resolved(long watermark, OffsetRanges above) {
 			.listed();
 		return new Resolved(commit.offset(),
 				((noted != null) ? OffsetRanges.union(List.of(listed, noted)) : listed).between(commit.offset(), end));
+	}
+
+	/** Whether a partition has a commit that {@link #of} does not ignore. */
+	public static boolean counts(@Nullable OffsetAndMetadata commit, long end) {
+		return commit != null && !commit.metadata().isEmpty() && commit.offset() <= end;
+	}
+
+	/** The resolved offsets of a span. */
+	public OffsetRanges within(LogSpan span) {
+		OffsetRanges.Builder all = new OffsetRanges.Builder();
+		if (this.watermark > 0) {
+			all.add(0, this.watermark - 1);
+		}
+		all.addAllFrom(this.above, this.watermark);
+		return all.build().between(span.start(), span.end());
 	}
 
 	/** Whether the dead letter at an offset is resolved. */

@@ -16,6 +16,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.QueueException;
@@ -33,7 +34,9 @@ import io.queuestarter.internal.control.browse.scan.StoppedBy;
 import io.queuestarter.internal.engine.copies.WriterLabel;
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
+import io.queuestarter.internal.engine.ledger.AckedSetText;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
+import io.queuestarter.internal.engine.ledger.PartitionStamp;
 
 /**
  * Creates and reads "notes". A job stores the offsets of resolved dead letters in commit
@@ -73,6 +76,15 @@ public final class ResolvedNotes {
 	 */
 	public static List<ProducerRecord<byte[], byte[]>> of(String group, TopicPartition partition,
 			OffsetRanges offsets) {
+		return of(group, Resolved.group(group), partition, PartitionStamp.NONE, offsets);
+	}
+
+	/**
+	 * Creates notes of any kind.
+	 * @param writer the value of the group header, which tells the kinds apart
+	 */
+	static List<ProducerRecord<byte[], byte[]>> of(String group, String writer, TopicPartition partition,
+			PartitionStamp stamp, OffsetRanges offsets) {
 		List<ProducerRecord<byte[], byte[]>> notes = new ArrayList<>();
 		AckedSetCodec codec = new AckedSetCodec();
 		long from = 0;
@@ -81,19 +93,22 @@ public final class ResolvedNotes {
 				long base = Math.max(from, offsets.first(range)) - 1;
 				OffsetRanges next = offsets.between(base + 1,
 						offsets.last(Math.min(range + MAX_RANGES_PER_NOTE, offsets.size() - 1)) + 1);
-				String text = codec.encode(base, new AckedSet(next, base + 1)).text();
+				String text = codec.encode(base, new AckedSet(next, base + 1), stamp).text();
 				OffsetRanges held = AckedSetCodec.decode(base, text).orElseThrow().settled();
 				from = held.last(held.size() - 1) + 1;
-				// Each note has a unique key, so that compaction keeps it.
-				ProducerRecord<byte[], byte[]> note = new ProducerRecord<>(partition.topic(), partition.partition(),
-						bytes(HEADER + "-" + UUID.randomUUID()), bytes(text));
-				note.headers()
-					.add(HEADER, bytes(Long.toString(base)))
-					.add(KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP, bytes(Resolved.group(group)));
-				notes.add(WriterLabel.internal(group).addTo(note));
+				notes.add(note(group, writer, partition, null, bytes(Long.toString(base)), bytes(text)));
 			}
 		}
 		return notes;
+	}
+
+	/** Creates one note of any kind. Its key is unique, so that compaction keeps it. */
+	public static ProducerRecord<byte[], byte[]> note(String group, String writer, TopicPartition partition,
+			@Nullable Long timestamp, byte[] header, byte[] value) {
+		ProducerRecord<byte[], byte[]> note = new ProducerRecord<>(partition.topic(), partition.partition(), timestamp,
+				bytes(HEADER + "-" + UUID.randomUUID()), value);
+		note.headers().add(HEADER, header).add(KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP, bytes(writer));
+		return WriterLabel.internal(group).addTo(note);
 	}
 
 	private static byte[] bytes(String text) {
@@ -178,17 +193,19 @@ public final class ResolvedNotes {
 	}
 
 	public static Optional<OffsetRanges> offsetsIn(ConsumerRecord<byte[], byte[]> note) {
+		return textOf(note).map((text) -> text.set().settled()).filter((offsets) -> !offsets.isEmpty());
+	}
+
+	static Optional<AckedSetText> textOf(ConsumerRecord<byte[], byte[]> note) {
 		String base = new LetterHeaders(note.headers()).name(HEADER);
 		return (base == null || !base.matches("[0-9]{1,18}") || note.value() == null) ? Optional.empty()
-				: AckedSetCodec.decode(Long.parseLong(base), new String(note.value(), StandardCharsets.UTF_8))
-					.map(AckedSet::settled)
-					.filter((offsets) -> !offsets.isEmpty());
+				: AckedSetText.read(Long.parseLong(base), new String(note.value(), StandardCharsets.UTF_8));
 	}
 
 	private static UnreadableException unreadable(LetterSource source, TopicPartition partition, long offset) {
 		return new UnreadableException("The record " + partition + "@" + offset
-				+ " lists resolved dead letters, but is missing or damaged. To count all letters of the partition "
-				+ "as unresolved, also merged and purged ones, stop all instances and run:\n"
+				+ " lists resolved dead letters, but is missing or damaged. To go by the backup of that list "
+				+ "in the partition, which may lack the letters of the last job, stop all instances and run:\n"
 				+ source.cluster()
 					.scripts()
 					.deleteOffsets(Resolved.group(source.group()), partition.topic(), List.of(partition.partition())));

@@ -76,7 +76,7 @@ public record UnreadableCommits(String topic, List<Integer> partitions, boolean 
 				+ Resolved.group(group) + "' stores which of them are resolved, but ";
 		return start + (this.isNewer ? "a newer version of Queue Starter wrote its commits. Use that version. "
 				: "its commits are damaged or were copied from another topic. Meanwhile, all its commits can expire. ")
-				+ "To count all letters of these partitions as unresolved, also merged and purged ones, "
+				+ "To go by the backup of that list in the topic, without which even merged and purged letters count as unresolved, "
 				+ (this.isNewer ? "stop all instances and " : "") + "run:\n"
 				+ scripts.deleteOffsets(Resolved.group(group), this.topic, this.partitions);
 	}

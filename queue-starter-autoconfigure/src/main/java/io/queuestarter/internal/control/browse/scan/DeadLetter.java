@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.retrytopic.RetryTopicHeaders;
 import org.springframework.kafka.support.KafkaHeaders;
 
+import io.queuestarter.QueuePartialCommitException;
 import io.queuestarter.QueueRejectException;
 import io.queuestarter.internal.base.context.StoredHeaders;
 import io.queuestarter.internal.engine.copies.DeadLetterHeaders;
@@ -144,6 +145,12 @@ public final class DeadLetter {
 		String type = exception();
 		String cause = QueueRejectException.class.getName().equals(type) ? cause() : null;
 		return (cause != null) ? cause : (type != null) ? type : UNKNOWN;
+	}
+
+	/** Whether its handler has committed work, which a merge would repeat. */
+	public boolean isPartialCommit() {
+		String name = QueuePartialCommitException.class.getName();
+		return name.equals(exception()) || name.equals(cause());
 	}
 
 	/** Partition of the dead-letter topic. */

@@ -45,14 +45,11 @@ public record LetterSource(ReadAccess access, Set<String> topics, String group, 
 	}
 
 	/**
-	 * Whether a purge may delete a record, together with all records before it, because
-	 * no other queue needs this record.
-	 * @param sharedTopics dead-letter topics that another queue of this instance uses;
-	 * there, a letter that names no group belongs to that queue, too
+	 * Whether a purge may delete a record, together with all records before it. A letter
+	 * that names no group may belong to any program.
 	 */
-	public boolean mayDelete(DeadLetter letter, Set<String> sharedTopics) {
-		return (letter.group() != null) ? (owns(letter) || letter.isNote())
-				: !isFromElsewhere(letter) && !sharedTopics.contains(letter.record().topic());
+	public boolean mayDelete(DeadLetter letter) {
+		return letter.group() != null && (owns(letter) || letter.isNote());
 	}
 
 	/** Returns a copy that is limited to the given topics. */

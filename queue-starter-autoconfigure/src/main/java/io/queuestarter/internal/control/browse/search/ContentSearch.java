@@ -2,6 +2,7 @@ package io.queuestarter.internal.control.browse.search;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -9,6 +10,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -163,6 +165,15 @@ public final class ContentSearch {
 	 */
 	public boolean hasUnreadable() {
 		return this.skipped.containsKey(NOT_COMPARED);
+	}
+
+	/** Runs a comparison, and forgets whether it has skipped the record. */
+	boolean uncounted(BooleanSupplier comparison) {
+		Map<String, Long> before = new HashMap<>(this.skipped);
+		boolean matches = comparison.getAsBoolean();
+		this.skipped.keySet().retainAll(before.keySet());
+		this.skipped.putAll(before);
+		return matches;
 	}
 
 	/** The number of records that were not compared in full, by reason. Thread-safe. */

@@ -106,6 +106,16 @@ public final class LetterFilter {
 		return mayMatch(letter) && meets(letter, this.contentConditions);
 	}
 
+	/** Like {@link #matches}, for a letter that is counted elsewhere, or not at all. */
+	public boolean matchesUncounted(DeadLetter letter) {
+		return mayMatch(letter) && this.content.uncounted(() -> meets(letter, this.contentConditions));
+	}
+
+	/** Whether the condition {@code offsets} names a letter. */
+	public boolean names(DeadLetter letter) {
+		return this.offsets != null && this.offsets.contains(letter.partition(), letter.offset());
+	}
+
 	/** Whether a letter meets the conditions other than those on its key and payload. */
 	public boolean mayMatch(DeadLetter letter) {
 		return meets(letter, this.plainConditions);

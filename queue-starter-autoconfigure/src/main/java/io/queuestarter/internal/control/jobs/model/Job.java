@@ -81,6 +81,8 @@ public final class Job {
 
 	private long notDeleted;
 
+	private Map<String, Long> keptFrom = Map.of();
+
 	private long failedAgain;
 
 	private long failed;
@@ -218,6 +220,11 @@ public final class Job {
 		this.notDeleted += isPurgedButKept ? 1 : 0;
 	}
 
+	/** Notes where a purge of whole topics stops deleting, by partition. */
+	public synchronized void keptFrom(Map<String, Long> offsets) {
+		this.keptFrom = offsets;
+	}
+
 	/**
 	 * Counts a resolved dead letter.
 	 * @param hasFailedAgain whether the handler failed again, so that a new dead letter
@@ -287,8 +294,9 @@ public final class Job {
 				(this.request.max() < Long.MAX_VALUE) ? this.request.max() : null, this.instance, this.created,
 				this.started, this.ended, text(this.ends), text(this.positions), this.toScan, this.scanned,
 				(this.planned != null) ? Long.valueOf(Math.max(this.planned, this.finished)) : null, this.finished,
-				this.moved, this.notDeleted, this.failedAgain, this.request.filter().withUncompared(this.skipped),
-				List.copyOf(this.listed), this.failed, this.inFlight, rate(now), eta(), this.waitsFor, this.lastError);
+				this.moved, this.notDeleted, this.keptFrom, this.failedAgain,
+				this.request.filter().withUncompared(this.skipped), List.copyOf(this.listed), this.failed,
+				this.inFlight, rate(now), eta(), this.waitsFor, this.lastError);
 	}
 
 	/** Progress for the log, without the counts that are 0. */
@@ -303,6 +311,9 @@ public final class Job {
 		if (view.failed() > 0) {
 			text.add(view.failed() + " failed");
 		}
+		view.keptFrom()
+			.forEach((partition, offset) -> text
+				.add("nothing deleted from " + partition + "@" + offset + " on, which is not a letter of this queue"));
 		view.skipped().forEach((reason, count) -> text.add(count + " skipped (" + reason + ")"));
 		return String.format(Locale.ROOT, "%s; %d%s finished, %.1f dead letters per second", text, view.finished(),
 				(view.planned() != null) ? " of " + view.planned() : "", view.ratePerSecond());

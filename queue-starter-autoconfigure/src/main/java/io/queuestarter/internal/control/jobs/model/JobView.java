@@ -37,7 +37,8 @@ import io.queuestarter.internal.base.log.Text;
  * success; {@code null} for a job of an earlier version
  * @param moved number of dead letters processed, written to a topic or purged
  * @param notDeleted how many letters a purge of all only marks as resolved, because
- * letters of other queues come before them
+ * letters of others come before them
+ * @param keptFrom by partition, the offset at which that purge stops deleting
  * @param failedAgain how many of {@code moved} failed again and were dead-lettered anew
  * @param skipped number of matching dead letters that were skipped, by reason
  * @param skippedLetters the first 100 skipped or failed dead letters
@@ -52,9 +53,9 @@ public record JobView(String id, String queue, JobAction action, JobStatus statu
 		@Nullable String reason, Map<String, Object> filter, @Nullable String target, @Nullable List<String> edited,
 		int rate, @Nullable Long max, String instance, Instant created, @Nullable Instant started,
 		@Nullable Instant ended, Map<String, Long> snapshotEnd, Map<String, Long> position, long toScan, long scanned,
-		@Nullable Long planned, @Nullable Long finished, long moved, long notDeleted, long failedAgain,
-		Map<String, Long> skipped, List<Skipped> skippedLetters, long failed, int inFlight, double ratePerSecond,
-		@Nullable Duration eta, @Nullable String waitsFor, @Nullable String lastError) {
+		@Nullable Long planned, @Nullable Long finished, long moved, long notDeleted, Map<String, Long> keptFrom,
+		long failedAgain, Map<String, Long> skipped, List<Skipped> skippedLetters, long failed, int inFlight,
+		double ratePerSecond, @Nullable Duration eta, @Nullable String waitsFor, @Nullable String lastError) {
 
 	/** Replaces the value of a filter condition that must not be shown. */
 	public static final String HIDDEN = "(hidden)";
@@ -106,8 +107,9 @@ public record JobView(String id, String queue, JobAction action, JobStatus statu
 		return new JobView(this.id, this.queue, this.action, newStatus, this.by, this.reason, shownFilter, this.target,
 				this.edited, this.rate, this.max, this.instance, this.created, this.started, newEnd, this.snapshotEnd,
 				this.position, this.toScan, this.scanned, this.planned, this.finished, this.moved, this.notDeleted,
-				this.failedAgain, this.skipped, this.skippedLetters, this.failed, this.inFlight, this.ratePerSecond,
-				newStatus.isEnded() ? null : this.eta, newStatus.isEnded() ? null : this.waitsFor, newError);
+				this.keptFrom, this.failedAgain, this.skipped, this.skippedLetters, this.failed, this.inFlight,
+				this.ratePerSecond, newStatus.isEnded() ? null : this.eta, newStatus.isEnded() ? null : this.waitsFor,
+				newError);
 	}
 
 	/**

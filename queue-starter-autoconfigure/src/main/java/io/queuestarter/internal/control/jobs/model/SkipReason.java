@@ -28,8 +28,14 @@ public enum SkipReason {
 	/** A later version wrote it, in a format that this one cannot read. */
 	UNREADABLE,
 
+	/** Its handler has committed work, and the request does not name its offset. */
+	PARTIAL_COMMIT,
+
 	/** It could overwrite a later record of its key, in an ordered queue. */
-	SUPERSEDED;
+	SUPERSEDED,
+
+	/** It would supersede an earlier letter of its key, which is not in the job. */
+	EARLIER_LETTER;
 
 	/** The reason as shown in responses. */
 	public String tag() {

@@ -18,6 +18,7 @@ import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.jobs.model.JobFailedException;
 import io.queuestarter.internal.control.jobs.order.OwnerAnswers;
 import io.queuestarter.internal.control.jobs.order.OwnerAnswers.Position;
+import io.queuestarter.internal.control.jobs.order.StoredCopies.StoredCopy;
 import io.queuestarter.internal.engine.delivery.headers.MergeTicket;
 
 /**
@@ -45,6 +46,8 @@ public final class TicketMover implements Mover {
 
 	private final Function<DeadLetter, @Nullable MergeTicket> tickets;
 
+	private final Function<DeadLetter, @Nullable StoredCopy> stored;
+
 	private final OwnerAnswers answers;
 
 	private final BooleanSupplier isPaused;
@@ -71,12 +74,16 @@ public final class TicketMover implements Mover {
 	/**
 	 * Wraps the mover to the handler.
 	 * @param tickets returns {@code null} for a letter that needs no check
+	 * @param stored returns the copy that a killed job has left, or {@code null}. This
+	 * job then awaits that copy, instead of making another
 	 * @param isPaused whether no letter can run now
 	 */
-	public TicketMover(Mover target, Function<DeadLetter, @Nullable MergeTicket> tickets, OwnerAnswers answers,
-			BooleanSupplier isPaused, TimeSource time) {
+	public TicketMover(Mover target, Function<DeadLetter, @Nullable MergeTicket> tickets,
+			Function<DeadLetter, @Nullable StoredCopy> stored, OwnerAnswers answers, BooleanSupplier isPaused,
+			TimeSource time) {
 		this.target = target;
 		this.tickets = tickets;
+		this.stored = stored;
 		this.answers = answers;
 		this.isPaused = isPaused;
 		this.time = time;
@@ -102,6 +109,13 @@ public final class TicketMover implements Mover {
 
 	@Override
 	public void move(DeadLetter letter) {
+		StoredCopy earlier = this.stored.apply(letter);
+		if (earlier != null) {
+			this.patience = this.passedOn.isEmpty() ? deadline(PATIENCE) : this.patience;
+			this.answers.add(letter, earlier);
+			this.passedOn.put(Position.of(letter), new PassedOn(letter, MoveResult.DONE));
+			return;
+		}
 		MergeTicket ticket = this.tickets.apply(letter);
 		if (ticket == null) {
 			this.target.move(letter);

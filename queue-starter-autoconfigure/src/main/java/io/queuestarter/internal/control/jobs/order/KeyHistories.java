@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.browse.scan.LetterSource;
+import io.queuestarter.internal.control.jobs.order.KeyedLetter.Key;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.delivery.headers.Provenance;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
@@ -111,16 +112,20 @@ final class KeyHistories {
 	 * @param sourceFrom the offset before which its records in the source are known
 	 */
 	void watch(KeyedLetter letter, long sourceFrom) {
-		History history = this.histories.computeIfAbsent(Key.of(letter), (key) -> new History(letter.version()));
+		History history = this.histories.computeIfAbsent(letter.key(), (key) -> new History(letter.version()));
 		history.sourceFrom = Math.min(history.sourceFrom, sourceFrom);
 		if (!history.mayBeLater(letter.version())) {
 			history.oldest = letter.version();
 		}
 	}
 
+	boolean watches(KeyedLetter record) {
+		return this.histories.containsKey(record.key());
+	}
+
 	/** The history that a record may change, or null. */
 	private @Nullable History historyOf(@Nullable KeyedLetter record) {
-		History history = (record != null) ? this.histories.get(Key.of(record)) : null;
+		History history = (record != null) ? this.histories.get(record.key()) : null;
 		return (record != null && history != null && history.mayBeLater(record.version())) ? history : null;
 	}
 
@@ -213,11 +218,8 @@ final class KeyHistories {
 	}
 
 	boolean hasLaterFinished(KeyedLetter letter) {
-		History history = this.histories.get(Key.of(letter));
-		Origin own = letter.version();
-		return history != null && history.finished.stream()
-			.anyMatch((other) -> (other.partition() == own.partition()) ? other.offset() > own.offset()
-					: other.timestamp() > own.timestamp());
+		History history = this.histories.get(letter.key());
+		return history != null && history.finished.stream().anyMatch(letter::isBefore);
 	}
 
 	/**
@@ -225,7 +227,7 @@ final class KeyHistories {
 	 * {@link Long#MAX_VALUE}.
 	 */
 	long firstOpen(KeyedLetter letter, TopicPartition partition) {
-		Place place = new Place(Key.of(letter), partition);
+		Place place = new Place(letter.key(), partition);
 		return Math.min(this.firstListed.getOrDefault(place, Long.MAX_VALUE),
 				this.firstUnlisted.getOrDefault(place, Long.MAX_VALUE));
 	}
@@ -249,14 +251,6 @@ final class KeyHistories {
 
 	}
 
-	private record Key(String topic, long digest, String lane) {
-
-		static Key of(KeyedLetter letter) {
-			return new Key(letter.version().topic(), letter.digest(), letter.lane());
-		}
-
-	}
-
 	private record Place(Key key, TopicPartition partition) {
 	}
 
@@ -265,7 +259,7 @@ final class KeyHistories {
 			boolean isCopy, boolean isUnscheduled, long dueMillis) {
 
 		Place place() {
-			return new Place(Key.of(this.record), this.partition);
+			return new Place(this.record.key(), this.partition);
 		}
 
 	}

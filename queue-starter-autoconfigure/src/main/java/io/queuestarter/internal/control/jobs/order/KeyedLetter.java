@@ -27,6 +27,20 @@ public record KeyedLetter(Origin version, long digest, String lane, boolean isTo
 				? new KeyedLetter(versionOf(record, isCopy), Digests.ofKey(key), lane, record.value() == null) : null;
 	}
 
+	Key key() {
+		return new Key(this.version.topic(), this.digest, this.lane);
+	}
+
+	boolean isBefore(KeyedLetter other) {
+		return isBefore(other.version);
+	}
+
+	/** After partitions were added, only the time orders the records of a key. */
+	boolean isBefore(Origin other) {
+		return (other.partition() == this.version.partition()) ? other.offset() > this.version.offset()
+				: other.timestamp() > this.version.timestamp();
+	}
+
 	/**
 	 * A record that was merged to its source is as old as its original. One that was
 	 * forwarded from another topic has no earlier place in this one.
@@ -35,6 +49,10 @@ public record KeyedLetter(Origin version, long digest, String lane, boolean isTo
 		Origin inSource = isCopy ? Origin.ofCopy(record) : Origin.at(record);
 		Origin first = Origin.of(record, isCopy);
 		return first.topic().equals(inSource.topic()) ? first.withTopicId(inSource.topicId()) : inSource;
+	}
+
+	/** What the letters share that have an order. */
+	record Key(String topic, long digest, String lane) {
 	}
 
 }

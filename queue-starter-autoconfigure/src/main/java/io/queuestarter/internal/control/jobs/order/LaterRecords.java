@@ -8,12 +8,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.Ordering;
 import io.queuestarter.internal.base.clock.Deadline;
 import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.base.cluster.TopicState;
@@ -23,6 +26,9 @@ import io.queuestarter.internal.control.browse.scan.LetterSource;
 import io.queuestarter.internal.control.jobs.model.JobAction;
 import io.queuestarter.internal.control.jobs.model.JobRequest;
 import io.queuestarter.internal.control.jobs.model.JobTarget;
+import io.queuestarter.internal.control.jobs.model.SkipReason;
+import io.queuestarter.internal.control.jobs.order.OwnerAnswers.Position;
+import io.queuestarter.internal.control.jobs.order.StoredCopies.StoredCopy;
 import io.queuestarter.internal.engine.delivery.headers.MergeTicket;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.queue.Queue;
@@ -31,7 +37,9 @@ import io.queuestarter.internal.engine.waiting.SideTopics;
 /**
  * Finds out for a plan or job which letters are <em>superseded</em>. For the handler,
  * that is so if a later record of the key has finished without becoming a letter. For the
- * source topic, any later record counts. <em>Not thread-safe.</em>
+ * source topic, any later record counts. It also finds the letters that would supersede
+ * {@link EarlierLetters}, and those that have {@link StoredCopies}. <em>Not
+ * thread-safe.</em>
  */
 /*
  * All letters share one pass over the dead-letter, side and source topics. Further rounds
@@ -49,7 +57,7 @@ public final class LaterRecords {
 
 	private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-	/** After this time, reading ends if all letters are superseded already. */
+	/** After this time, reading the source ends if all letters are superseded already. */
 	private static final Duration SLICE = Duration.ofSeconds(1);
 
 	/** By how much the clock of a producer may be ahead. */
@@ -83,17 +91,30 @@ public final class LaterRecords {
 	/** The records of the sources that an open transaction hides from the queue. */
 	private final LogCursor hidden = new LogCursor();
 
+	/** Null if only the newest record of a key matters, or the target is a topic. */
+	private final @Nullable EarlierLetters earlier;
+
+	private final StoredCopies stored;
+
 	private @Nullable ResolvedLetters resolved;
 
 	private boolean isInRound;
 
 	private int rounds;
 
-	public LaterRecords(Queue queue, JobRequest request) {
+	/**
+	 * Begins without a letter.
+	 * @param isLeftBehind whether another job could merge a letter, but this one does not
+	 */
+	public LaterRecords(Queue queue, JobRequest request, Predicate<DeadLetter> isLeftBehind) {
 		this.queue = queue;
 		this.request = request;
 		this.countsAnyRecord = request.target().kind() != JobTarget.Kind.HANDLER;
-		this.histories = new KeyHistories(queue, this.countsAnyRecord);
+		KeyHistories keys = new KeyHistories(queue, this.countsAnyRecord);
+		this.histories = keys;
+		this.earlier = (this.countsAnyRecord || queue.settings().properties().ordering() == Ordering.LATEST) ? null
+				: new EarlierLetters(queue, isLeftBehind, (letter) -> keys.describe(letter.record()));
+		this.stored = new StoredCopies(queue.group());
 	}
 
 	/** Whether a job leaves out superseded letters. A target may name the source. */
@@ -111,6 +132,13 @@ public final class LaterRecords {
 
 	/** Adds a letter. Call it before {@link #advance}. */
 	public void add(KeyedLetter letter) {
+		if (this.earlier != null) {
+			this.earlier.watch(letter);
+		}
+		check(letter);
+	}
+
+	private void check(KeyedLetter letter) {
 		this.letters.add(letter);
 		this.unseen.add(originalOf(letter));
 		this.histories.watch(letter, 0);
@@ -133,10 +161,13 @@ public final class LaterRecords {
 	 */
 	public boolean advance(LetterScanner scanner, Deadline deadline) {
 		if (!this.isInRound) {
+			if (this.rounds == 0 && this.earlier != null && !this.earlier.read(scanner, deadline, this::check)) {
+				return false;
+			}
 			beginRound(scanner);
 			this.isInRound = true;
 		}
-		while (!this.letters.stream().allMatch(this::isSuperseded) && !read(scanner, deadline.within(SLICE))) {
+		while (!read(scanner, deadline.within(SLICE))) {
 			if (deadline.isOver()) {
 				return false;
 			}
@@ -152,8 +183,9 @@ public final class LaterRecords {
 
 	private boolean read(LetterScanner scanner, Deadline deadline) {
 		return this.deadLetters.read(scanner, deadline, this::readLetter)
-				&& this.copies.read(scanner, deadline, this.histories::addCopy)
-				&& this.sources.read(scanner, deadline, this::readSource) && readHidden(deadline);
+				&& this.copies.read(scanner, deadline, this::readCopy)
+				&& (this.letters.stream().allMatch(this::isSuperseded)
+						|| (this.sources.read(scanner, deadline, this::readSource) && readHidden(deadline)));
 	}
 
 	private boolean readHidden(Deadline deadline) {
@@ -166,8 +198,18 @@ public final class LaterRecords {
 	}
 
 	private void readLetter(DeadLetter letter) {
+		this.stored.addNote(letter);
 		if (this.histories.addLetter(letter) && this.resolved != null && this.rounds == 0) {
 			this.resolved.add(letter);
+		}
+	}
+
+	/** The copies of later rounds are those of this job. */
+	private void readCopy(DeadLetter copy) {
+		this.histories.addCopy(copy);
+		KeyedLetter keyed = (this.rounds == 0 && copy.merges() > 0) ? this.histories.describe(copy.record()) : null;
+		if (keyed != null && this.histories.watches(keyed)) {
+			this.stored.addCopy(copy, keyed);
 		}
 	}
 
@@ -198,11 +240,13 @@ public final class LaterRecords {
 		Map<TopicPartition, LogSpan> spans = scanner
 			.spans(topics.values().stream().flatMap((topic) -> topic.partitions().stream()).toList(), TIMEOUT);
 		long earliest = this.queue.time().brokerNow().toEpochMilli();
+		long earliestOfAll = earliest;
 		Map<TopicPartition, Long> originals = new HashMap<>();
 		for (KeyedLetter letter : this.letters) {
 			Origin version = letter.version();
 			TopicPartition partition = version.topicPartition();
 			LogSpan span = spans.get(partition);
+			earliestOfAll = Math.min(earliestOfAll, version.timestamp());
 			if (span == null || !span.contains(version.offset()) || version
 				.isFromOtherTopicThan(Origin.shortId(Objects.requireNonNull(topics.get(version.topic())).identity()))) {
 				this.gone.add(letter);
@@ -216,7 +260,7 @@ public final class LaterRecords {
 		// After partitions were added, later records of a key are in another partition.
 		this.sources.extend(spans, scanner, since, originals);
 		if (!this.countsAnyRecord) {
-			extendCopies(scanner, topics.keySet(), Instant.ofEpochMilli(Math.max(0, earliest - SKEW.toMillis())));
+			extendCopies(scanner, topics.keySet(), Instant.ofEpochMilli(Math.max(0, earliestOfAll - SKEW.toMillis())));
 		}
 		else if (this.queue.isolation() == IsolationLevel.READ_COMMITTED) {
 			extendHidden(spans);
@@ -260,8 +304,29 @@ public final class LaterRecords {
 		return TopicState.visiblePartitionsOf(queue.cluster().topics().readable(names));
 	}
 
-	/** Whether a letter that was added is superseded, by what has been read. */
-	public boolean isSuperseded(KeyedLetter letter) {
+	/** Why a letter that was added must stay, by what has been read; or null. */
+	public @Nullable SkipReason skipReason(Position position, KeyedLetter letter) {
+		if (storedCopyOf(position, letter) != null) {
+			return null;
+		}
+		return isSuperseded(letter) ? SkipReason.SUPERSEDED
+				: earlierThan(letter).findAny().map((other) -> SkipReason.EARLIER_LETTER).orElse(null);
+	}
+
+	/** The letters outside the job that can still run, and must do so before a letter. */
+	public Stream<Position> earlierThan(KeyedLetter letter) {
+		return Stream.ofNullable(this.earlier)
+			.flatMap((all) -> all.before(letter))
+			.filter((other) -> !isSuperseded(other.keyed()) && storedCopyOf(other.position(), other.keyed()) == null)
+			.map(EarlierLetters.Earlier::position);
+	}
+
+	/** The copy that an earlier job has made of a letter, or null. */
+	public @Nullable StoredCopy storedCopyOf(Position position, KeyedLetter letter) {
+		return this.stored.of(position, letter);
+	}
+
+	private boolean isSuperseded(KeyedLetter letter) {
 		return this.gone.contains(letter) || this.histories.hasLaterFinished(letter)
 				|| (this.sources.position(letter.version().topicPartition()) > letter.version().offset()
 						&& this.unseen.contains(originalOf(letter))
@@ -292,12 +357,14 @@ public final class LaterRecords {
 
 	/** Number of offsets that have been read. */
 	public long scanned() {
-		return this.deadLetters.scanned() + this.copies.scanned() + this.sources.scanned();
+		return ((this.earlier != null) ? this.earlier.scanned() : 0) + this.deadLetters.scanned()
+				+ this.copies.scanned() + this.sources.scanned();
 	}
 
 	/** Number of offsets that the current round has yet to read. */
 	public long left() {
-		return this.isInRound ? this.deadLetters.left() + this.copies.left() + this.sources.left() : 0;
+		return this.isInRound ? this.deadLetters.left() + this.copies.left() + this.sources.left()
+				: (this.earlier != null) ? this.earlier.left() : 0;
 	}
 
 }

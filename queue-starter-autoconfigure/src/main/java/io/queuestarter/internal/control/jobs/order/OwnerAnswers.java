@@ -33,8 +33,6 @@ public final class OwnerAnswers implements AutoCloseable {
 
 	private final Queue queue;
 
-	private final String job;
-
 	private final LetterScanner scanner;
 
 	private final NoteStore store;
@@ -47,9 +45,9 @@ public final class OwnerAnswers implements AutoCloseable {
 
 	private final Map<TopicPartition, MergeNotes> notes = new HashMap<>();
 
-	public OwnerAnswers(Queue queue, String job) {
+	public OwnerAnswers(Queue queue) {
 		this.queue = queue;
-		this.job = job;
+
 		// An open transaction of another writer must not hide a note.
 		this.scanner = LetterScanner.open(ReadAccess.toOwnTopics(queue.cluster()), queue.time()::nanoTime);
 		this.store = new NoteStore(LetterSource.of(queue));
@@ -58,6 +56,13 @@ public final class OwnerAnswers implements AutoCloseable {
 	/** Adds a letter before it is passed on. */
 	public void add(DeadLetter letter, MergeTicket ticket) {
 		this.awaited.put(Position.of(letter), new Awaited(ticket, Origin.ofCopy(letter.record())));
+	}
+
+	/** Adds a letter that an earlier job has passed on. */
+	public void add(DeadLetter letter, StoredCopies.StoredCopy copy) {
+		add(letter, copy.ticket());
+		passedOn(letter, true);
+		Objects.requireNonNull(this.awaited.get(Position.of(letter))).copy = copy.position();
 	}
 
 	/** Forgets a letter that needs no answer. */
@@ -93,7 +98,8 @@ public final class OwnerAnswers implements AutoCloseable {
 		}
 		for (Awaited entry : decided) {
 			MergeNotes known = this.notes.get(entry.ticket.letters());
-			answers.put(Position.of(entry.ticket), known != null && known.isReturned(this.job, entry.ticket.letter()));
+			answers.put(Position.of(entry.ticket),
+					known != null && known.isReturned(entry.ticket.job(), entry.ticket.letter()));
 		}
 		this.awaited.keySet().removeAll(answers.keySet());
 		return answers;
@@ -131,10 +137,10 @@ public final class OwnerAnswers implements AutoCloseable {
 	private void keep(List<Awaited> open) {
 		open.stream()
 			.map((entry) -> entry.ticket)
-			.collect(Collectors.groupingBy(MergeTicket::letters,
+			.collect(Collectors.groupingBy((ticket) -> Map.entry(ticket.job(), ticket.letters()), LinkedHashMap::new,
 					Collectors.mapping(MergeTicket::letter, Collectors.toList())))
-			.forEach((partition, offsets) -> this.store.send(partition,
-					MergeNotes.keeping(this.queue.group(), this.job, partition, offsets)));
+			.forEach((place, offsets) -> this.store.send(place.getValue(),
+					MergeNotes.keeping(this.queue.group(), place.getKey(), place.getValue(), offsets)));
 		open.forEach((entry) -> entry.isFinal = true);
 	}
 
@@ -171,6 +177,12 @@ public final class OwnerAnswers implements AutoCloseable {
 
 		static Position of(MergeTicket ticket) {
 			return new Position(ticket.letters(), ticket.letter());
+		}
+
+		/** In the form of the filter {@code offsets}. */
+		@Override
+		public String toString() {
+			return this.partition + "@" + this.offset;
 		}
 
 	}

@@ -3,9 +3,11 @@ package io.queuestarter.internal.control.jobs.plan;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
@@ -25,6 +27,7 @@ import io.queuestarter.internal.control.jobs.model.PlanEnds;
 import io.queuestarter.internal.control.jobs.model.SkipReason;
 import io.queuestarter.internal.control.jobs.order.KeyedLetter;
 import io.queuestarter.internal.control.jobs.order.LaterRecords;
+import io.queuestarter.internal.control.jobs.order.OwnerAnswers.Position;
 import io.queuestarter.internal.control.jobs.run.LetterSelector;
 import io.queuestarter.internal.engine.queue.Queue;
 
@@ -35,6 +38,8 @@ import io.queuestarter.internal.engine.queue.Queue;
  * thread-safe.</em>
  */
 final class PlanCount {
+
+	private static final int MAX_NAMED = 100;
 
 	private final JobRequest request;
 
@@ -88,6 +93,11 @@ final class PlanCount {
 	/** The letters that are counted when their check is complete. */
 	private final List<Match> unchecked = new ArrayList<>();
 
+	private final Set<String> earlierLetters = new LinkedHashSet<>();
+
+	/** The letters that are left out for the earlier ones. */
+	private final List<String> laterLetters = new ArrayList<>();
+
 	private boolean isChecking;
 
 	private long scannedByChecks;
@@ -97,11 +107,15 @@ final class PlanCount {
 
 	PlanCount(Queue queue, JobRequest request, LetterSelector selector, Predicate<DeadLetter> awaitsListener) {
 		this.queue = queue;
-		this.later = LaterRecords.areChecked(queue, request) ? new LaterRecords(queue, request) : null;
+		this.later = LaterRecords.areChecked(queue, request) ? newCheck(queue, request, selector) : null;
 		this.awaitsListener = awaitsListener;
 		this.request = request;
 		this.selector = selector;
 		this.pass = new LetterPass(request.filter(), request.isPurgeOfAll(), this::add, this::isFull);
+	}
+
+	private static LaterRecords newCheck(Queue queue, JobRequest request, LetterSelector selector) {
+		return new LaterRecords(queue, request, (letter) -> selector.leavesBehind(letter, true));
 	}
 
 	LetterPass pass() {
@@ -121,8 +135,8 @@ final class PlanCount {
 			this.skipped.merge((reason != null) ? reason.tag() : "refused", 1L, Long::sum);
 			return;
 		}
-		Match match = new Match(letter.partition(), letter.offset(), this.exceptions.of(letter.kind()), target(letter),
-				isKept, this.selector.isOld(letter), (this.later != null) ? this.later.describe(letter) : null);
+		Match match = new Match(Position.of(letter), this.exceptions.of(letter.kind()), target(letter), isKept,
+				this.selector.isOld(letter), (this.later != null) ? this.later.describe(letter) : null);
 		if (this.later == null) {
 			count(match);
 			return;
@@ -135,16 +149,31 @@ final class PlanCount {
 
 	private void count(Match letter) {
 		this.matched++;
-		if (this.later != null && letter.keyed() != null && this.later.isSuperseded(letter.keyed())) {
-			this.skipped.merge(SkipReason.SUPERSEDED.tag(), 1L, Long::sum);
+		SkipReason reason = (this.later != null && letter.keyed() != null)
+				? this.later.skipReason(letter.position(), letter.keyed()) : null;
+		if (reason != null) {
+			this.skipped.merge(reason.tag(), 1L, Long::sum);
+			if (reason == SkipReason.EARLIER_LETTER) {
+				name(letter);
+			}
 		}
 		else if (this.toMove < this.request.max()) {
 			this.toMove++;
 			this.notDeleted += letter.isKept() ? 1 : 0;
 			this.old += letter.isOld() ? 1 : 0;
-			this.reached.put(letter.partition(), letter.offset() + 1);
+			this.reached.put(letter.position().partition(), letter.position().offset() + 1);
 			this.perException.merge(letter.exception(), 1L, Long::sum);
 			this.perTarget.merge(letter.target(), 1L, Long::sum);
+		}
+	}
+
+	private void name(Match letter) {
+		if (this.laterLetters.size() < MAX_NAMED && this.earlierLetters.size() < MAX_NAMED) {
+			this.laterLetters.add(letter.position().toString());
+			Objects.requireNonNull(this.later)
+				.earlierThan(Objects.requireNonNull(letter.keyed()))
+				.takeWhile((earlier) -> this.earlierLetters.size() < MAX_NAMED)
+				.forEach((earlier) -> this.earlierLetters.add(earlier.toString()));
 		}
 	}
 
@@ -168,7 +197,7 @@ final class PlanCount {
 			this.unchecked.forEach(this::count);
 			this.unchecked.clear();
 			this.scannedByChecks += records.scanned();
-			this.later = new LaterRecords(this.queue, this.request);
+			this.later = newCheck(this.queue, this.request, this.selector);
 		}
 		return !this.isChecking;
 	}
@@ -197,17 +226,18 @@ final class PlanCount {
 		}
 		PlanEnds ends = new PlanEnds((this.toMove == this.request.max()) ? OrderedCopy.of(this.reached) : this.counted,
 				this.pass.topics(), null, this.toMove);
-		return new Plan(this.request.until(ends), this.matched, this.toMove, this.notDeleted, scanned, scanned + left,
-				this.pass.left() == 0 && this.unchecked.isEmpty(), new TreeMap<>(this.perException),
-				new TreeMap<>(this.perTarget), this.old, this.request.filter().withUncompared(this.skipped),
+		return new Plan(this.request.until(ends), this.matched, this.toMove, this.notDeleted, this.selector.keptFrom(),
+				scanned, scanned + left, this.pass.left() == 0 && this.unchecked.isEmpty(),
+				new TreeMap<>(this.perException), new TreeMap<>(this.perTarget), this.old,
+				this.request.filter().withUncompared(this.skipped),
 				(this.request.rate() > 0) ? Duration.ofSeconds(-Math.floorDiv(-this.toMove, this.request.rate()))
 						: null,
-				obstacles, this.unseenByListener);
+				obstacles, this.unseenByListener, List.copyOf(this.earlierLetters), List.copyOf(this.laterLetters));
 	}
 
 	/** What the counts need of a letter that the job may move. */
-	private record Match(TopicPartition partition, long offset, String exception, String target, boolean isKept,
-			boolean isOld, @Nullable KeyedLetter keyed) {
+	private record Match(Position position, String exception, String target, boolean isKept, boolean isOld,
+			@Nullable KeyedLetter keyed) {
 	}
 
 }

@@ -2,26 +2,34 @@ package io.queuestarter.internal.control.jobs.resolved;
 
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
+import java.util.Set;
 
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.consumer.OffsetCommitCallback;
 import org.apache.kafka.clients.consumer.RetriableCommitFailedException;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.OffsetMetadataTooLarge;
 import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.apache.kafka.common.errors.RetriableException;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 import io.queuestarter.QueueException;
+import io.queuestarter.internal.base.clock.Deadline;
 import io.queuestarter.internal.base.clock.TimeSource;
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.control.browse.resolved.Resolved;
+import io.queuestarter.internal.control.browse.resolved.ResolvedBackup;
 import io.queuestarter.internal.control.browse.resolved.ResolvedCommit;
 import io.queuestarter.internal.control.browse.resolved.UnreadableCommits;
 import io.queuestarter.internal.control.browse.scan.LetterSource;
@@ -33,12 +41,15 @@ import io.queuestarter.internal.engine.ledger.PartitionStamp;
 /**
  * Tracks which dead letters a job has resolved, and commits their offsets. Offsets that
  * do not fit into the commit metadata are first written as "notes", which are records in
- * the dead-letter partition. <em>Job thread only.</em>
+ * the dead-letter partition. Now and then, and at the end, it writes a
+ * {@link ResolvedBackup}. <em>Job thread only.</em>
  * <p>
  * At most one commit is in flight. After a crash, the next job repeats everything that
  * was not committed. Callers therefore limit {@link #unsaved()}.
  */
 public final class ResolvedLog implements AutoCloseable {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(ResolvedLog.class);
 
 	private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
@@ -49,10 +60,15 @@ public final class ResolvedLog implements AutoCloseable {
 
 	private static final Duration SAVE_TIMEOUT = Duration.ofSeconds(30);
 
+	/** The time until the next backup, for each note that the last one has needed. */
+	private static final Duration BACKUP_INTERVAL = Duration.ofSeconds(10);
+
 	private static final Duration POLL_TIMEOUT = Duration.ofMillis(50);
 
 	/** This metadata length is enough for a commit that only refers to notes. */
 	private static final int MIN_METADATA_LENGTH = 256;
+
+	private final LetterSource source;
 
 	private final Consumer<byte[], byte[]> consumer;
 
@@ -70,6 +86,11 @@ public final class ResolvedLog implements AutoCloseable {
 	private int maxMetadataLength = AckedSetCodec.MAX_LENGTH;
 
 	private int unsaved;
+
+	/** The partitions with resolved letters that no backup has yet. */
+	private final Set<TopicPartition> withoutBackup = new LinkedHashSet<>();
+
+	private long backupNanos;
 
 	private boolean inFlight;
 
@@ -106,12 +127,22 @@ public final class ResolvedLog implements AutoCloseable {
 		UnreadableCommits.requireReadable(source, topics.values(), committed);
 		this.notes = new NoteStore(source);
 		Map<TopicPartition, OffsetRanges> noted = this.notes.read(committed);
-		starts.forEach((partition, start) -> this.partitions.put(partition,
-				new ResolvedOffsets(
-						Resolved.of(committed.get(partition), noted.get(partition), ends.getOrDefault(partition, 0L)),
-						Optional.ofNullable(committed.get(partition)).flatMap(ResolvedCommit::read).orElse(null), start,
-						PartitionStamp.of(Objects.requireNonNull(topics.get(partition.topic())).identity(),
-								partition.partition()))));
+		this.source = source;
+		this.backupNanos = this.time.nanoTime() + BACKUP_INTERVAL.toNanos();
+		Deadline deadline = new Deadline(SAVE_TIMEOUT, this.time::nanoTime);
+		starts.forEach((partition, start) -> {
+			OffsetAndMetadata commit = committed.get(partition);
+			long end = ends.getOrDefault(partition, 0L);
+			PartitionStamp stamp = PartitionStamp.of(Objects.requireNonNull(topics.get(partition.topic())).identity(),
+					partition.partition());
+			this.partitions.put(partition, (commit != null && Resolved.counts(commit, end))
+					? new ResolvedOffsets(Resolved.of(commit, noted.get(partition), end),
+							ResolvedCommit.read(commit).orElse(null), start, stamp)
+					: new ResolvedOffsets(
+							ResolvedBackup.of(source)
+								.restore(source, partition, stamp, new LogSpan(start, end), deadline.remaining()),
+							null, start, stamp));
+		});
 	}
 
 	public ResolvedOffsets of(TopicPartition partition) {
@@ -120,6 +151,7 @@ public final class ResolvedLog implements AutoCloseable {
 
 	public void resolved(TopicPartition partition, long offset) {
 		of(partition).add(offset, offset);
+		this.withoutBackup.add(partition);
 		this.unsaved++;
 	}
 
@@ -139,6 +171,9 @@ public final class ResolvedLog implements AutoCloseable {
 		}
 		if (this.inFlight) {
 			return;
+		}
+		if (!this.failing && this.time.nanoTime() - this.backupNanos >= 0) {
+			backUp();
 		}
 		Map<TopicPartition, OffsetAndMetadata> changes = new HashMap<>();
 		if (!succeeds(() -> collect(changes)) || changes.isEmpty() || !mayCommit()) {
@@ -292,8 +327,34 @@ public final class ResolvedLog implements AutoCloseable {
 		});
 	}
 
+	/** After a failure, {@link MissingBackups} writes the backup later. */
+	private void backUp() {
+		int written = 0;
+		try {
+			for (TopicPartition partition : List.copyOf(this.withoutBackup)) {
+				// A purge may have deleted the letters.
+				LogSpan log = Objects
+					.requireNonNull(this.source.cluster().topics().spans(List.of(partition)).get(partition));
+				List<ProducerRecord<byte[], byte[]>> backup = of(partition).backup(this.source.group(), partition, log);
+				if (!backup.isEmpty()) {
+					this.notes.send(partition, backup);
+				}
+				written = Math.max(written, backup.size());
+				this.withoutBackup.remove(partition);
+			}
+		}
+		catch (QueueException ex) {
+			LOGGER.warn("Queue '{}' could not back up which dead letters are resolved, and tries again later: {}",
+					this.source.queue(), ex.getMessage());
+		}
+		this.backupNanos = this.time.nanoTime() + Math.max(1, written) * BACKUP_INTERVAL.toNanos();
+	}
+
 	@Override
 	public void close() {
+		if (this.unsaved == 0) {
+			backUp();
+		}
 		this.notes.close();
 	}
 

@@ -6,10 +6,13 @@ import java.util.TreeMap;
 import java.util.function.Function;
 
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.control.browse.resolved.Resolved;
+import io.queuestarter.internal.control.browse.resolved.ResolvedBackup;
 import io.queuestarter.internal.control.browse.resolved.ResolvedCommit;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
@@ -128,9 +131,7 @@ public final class ResolvedOffsets {
 		if (this.noted.isEmpty() || this.noted.last(this.noted.size() - 1) < this.watermark) {
 			this.notes = null;
 		}
-		OffsetRanges.Builder builder = new OffsetRanges.Builder();
-		this.recent.forEach(builder::add);
-		OffsetRanges listed = builder.build();
+		OffsetRanges listed = listed();
 		OffsetAndMetadata commit = new ResolvedCommit(this.watermark, listed, this.notes, this.stamp)
 			.write(codec, maxMetadataLength)
 			.orElseGet(() -> {
@@ -158,6 +159,18 @@ public final class ResolvedOffsets {
 		this.recordsBetweenNotes = others;
 		this.noted = all;
 		this.recent.clear();
+	}
+
+	/** The notes that list all resolved offsets of the log. */
+	List<ProducerRecord<byte[], byte[]>> backup(String group, TopicPartition partition, LogSpan log) {
+		OffsetRanges above = OffsetRanges.union(List.of(this.noted, listed()));
+		return ResolvedBackup.notes(group, partition, this.stamp, new Resolved(this.watermark, above).within(log));
+	}
+
+	private OffsetRanges listed() {
+		OffsetRanges.Builder builder = new OffsetRanges.Builder();
+		this.recent.forEach(builder::add);
+		return builder.build();
 	}
 
 	/**

@@ -213,7 +213,9 @@ public final class JobRun implements Runnable {
 			SupersededLetters order = LaterRecords.areChecked(this.queue, this.job.request()) ? new SupersededLetters(
 					this.queue, this.job, scanner, feed::positions, ends,
 					(letter) -> !resolved.of(letter.partition()).contains(letter.offset()) && this.source.owns(letter)
-							&& this.job.request().filter().mayMatch(letter) && selector.skipReason(letter) == null)
+							&& this.job.request().filter().mayMatch(letter) && selector.skipReason(letter) == null,
+					(letter) -> selector.leavesBehind(letter,
+							letter.offset() < ends.getOrDefault(letter.partition(), 0L)))
 					: null;
 			try (Mover mover = mover(handler, order)) {
 				new LetterLoop(this.job, batch(order != null), guard::check, feed, resolved, mover, selector,
@@ -229,6 +231,7 @@ public final class JobRun implements Runnable {
 			QueueControl.of(this.queue).commands().refresh();
 		}
 		warnOfUnseen(listener.ignored());
+		this.job.keptFrom(selector.keptFrom());
 		return selector.deletable(feed.positions());
 	}
 
@@ -268,8 +271,8 @@ public final class JobRun implements Runnable {
 			mover = new AnnouncingMover(mover, this.job, this.source, new ListenerProgress(this.queue));
 		}
 		// A ticket says how far its letter was checked, so no wait may lie between both.
-		return (isForHandler && order != null) ? new TicketMover(mover, order::ticketFor,
-				new OwnerAnswers(this.queue, this.job.id()), handler::stores, this.job.time()) : mover;
+		return (isForHandler && order != null) ? new TicketMover(mover, order::ticketFor, order::storedCopyOf,
+				new OwnerAnswers(this.queue), handler::stores, this.job.time()) : mover;
 	}
 
 	/**

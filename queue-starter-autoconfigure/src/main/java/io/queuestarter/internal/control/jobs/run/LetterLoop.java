@@ -224,7 +224,7 @@ final class LetterLoop {
 			if (!this.order.isReadyFor(letter)) {
 				return false;
 			}
-			reason = this.order.isSuperseded(letter) ? SkipReason.SUPERSEDED : null;
+			reason = this.order.skipReason(letter);
 			DeadLetter earlier = (reason != null) ? null : this.order.earlierThan(letter);
 			if (earlier != null) {
 				return takeEarly(earlier, this.order);
@@ -274,7 +274,7 @@ final class LetterLoop {
 	 */
 	private boolean takeEarly(DeadLetter letter, SupersededLetters check) {
 		boolean moves = this.selection.matches(letter) && this.selector.refusal(letter) == null
-				&& !check.isSuperseded(letter);
+				&& check.skipReason(letter) == null;
 		if (moves && !mayMove(letter)) {
 			return false;
 		}

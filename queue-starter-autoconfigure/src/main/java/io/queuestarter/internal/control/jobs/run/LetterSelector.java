@@ -4,14 +4,13 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Set;
+import java.util.TreeMap;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.context.RecordContext;
-import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.browse.scan.LetterSource;
 import io.queuestarter.internal.control.jobs.model.Edit;
@@ -25,6 +24,7 @@ import io.queuestarter.internal.engine.delivery.headers.CopyFormat;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.queue.QueueState;
 
 /**
  * Decides for each dead letter whether a job selects it, and whether the job must skip or
@@ -44,11 +44,8 @@ public final class LetterSelector {
 
 	private final LetterSource source;
 
-	/** Dead-letter topics that another queue of this instance also uses. */
-	private final Set<String> sharedTopics;
-
 	/**
-	 * For a purge of all, the first record of each partition that another queue may need.
+	 * For a purge of all, the first record of each partition that others may need.
 	 */
 	private final Map<TopicPartition, Long> firstKept = new HashMap<>();
 
@@ -60,7 +57,7 @@ public final class LetterSelector {
 		this.rules = rules;
 		this.deletes = request.isPurgeOfAll();
 		this.source = LetterSource.of(queue);
-		this.sharedTopics = QueueControl.of(queue).sharedDeadLetterTopics();
+
 	}
 
 	/**
@@ -71,15 +68,31 @@ public final class LetterSelector {
 	}
 
 	/**
+	 * Whether another job could merge an unresolved letter, but this one leaves it.
+	 * @param isInReach whether it lies before the end of the job
+	 */
+	public boolean leavesBehind(DeadLetter letter, boolean isInReach) {
+		return this.source.owns(letter) && skipReason(letter) == null && refusal(letter) == null
+				&& !(isInReach && this.request.filter().matchesUncounted(letter));
+	}
+
+	/**
 	 * Whether a purge of all must leave a record in its topic. Kafka can only delete the
 	 * start of a partition, so everything stays from the first record that another queue
-	 * may need. Call it for each record, in order.
+	 * or program may need. Call it for each record, in order.
 	 */
 	public boolean keeps(DeadLetter letter) {
-		if (this.deletes && !this.source.mayDelete(letter, this.sharedTopics)) {
+		if (this.deletes && !this.source.mayDelete(letter)) {
 			this.firstKept.putIfAbsent(letter.partition(), letter.offset());
 		}
 		return this.firstKept.containsKey(letter.partition());
+	}
+
+	/** For each partition in which a purge of all stops deleting, that offset. */
+	public Map<String, Long> keptFrom() {
+		Map<String, Long> offsets = new TreeMap<>();
+		this.firstKept.forEach((partition, offset) -> offsets.put(partition.toString(), offset));
+		return offsets;
 	}
 
 	/**
@@ -108,10 +121,22 @@ public final class LetterSelector {
 		if (!context.isServed()) {
 			return "lane '" + context.lane() + "' is not served here";
 		}
+		if (wouldRunBesideOwner(record)) {
+			return "another instance has its partition, and the queue has no side topic to pass it on";
+		}
 		long millis = Schedule.millisUntilDue(record, this.queue.time());
 		Instant planned = (this.request.ends() != null) ? this.request.ends().made() : null;
 		boolean wasEarly = millis < 0 && planned != null && this.queue.time().now().plusMillis(millis).isAfter(planned);
 		return (millis > 0) ? "it is scheduled for later" : wasEarly ? "it was not due when the plan was made" : null;
+	}
+
+	private boolean wouldRunBesideOwner(ConsumerRecord<byte[], byte[]> letter) {
+		if (!this.queue.settings().properties().isOrdered()) {
+			return false;
+		}
+		TopicPartition origin = Origin.ofCopy(letter).topicPartition();
+		return this.queue.topics().sideTopics().partitions(origin.topic()) == 0 && this.queue.recordsOf(origin) == null
+				&& (this.queue.state() == QueueState.RUNNING || this.queue.state() == QueueState.PAUSED);
 	}
 
 	/** Why a dead letter must be skipped, or {@code null} if it need not be. */
@@ -126,6 +151,9 @@ public final class LetterSelector {
 		}
 		if (letter.merges() >= this.rules.maxMerges() && !this.request.options().ignoresMaxMerges()) {
 			return SkipReason.MAX_MERGES;
+		}
+		if (letter.isPartialCommit() && !this.request.filter().names(letter)) {
+			return SkipReason.PARTIAL_COMMIT;
 		}
 		boolean edited = this.request.edit() != null && this.request.edit().value() != null;
 		if (!edited && DeadLetterHeaders.isStub(letter.record())) {

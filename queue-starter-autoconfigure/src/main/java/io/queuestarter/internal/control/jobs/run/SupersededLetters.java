@@ -25,9 +25,11 @@ import io.queuestarter.internal.control.browse.scan.Scan;
 import io.queuestarter.internal.control.browse.scan.StoppedBy;
 import io.queuestarter.internal.control.jobs.model.Job;
 import io.queuestarter.internal.control.jobs.model.JobTarget;
+import io.queuestarter.internal.control.jobs.model.SkipReason;
 import io.queuestarter.internal.control.jobs.order.KeyedLetter;
 import io.queuestarter.internal.control.jobs.order.LaterRecords;
 import io.queuestarter.internal.control.jobs.order.OwnerAnswers.Position;
+import io.queuestarter.internal.control.jobs.order.StoredCopies.StoredCopy;
 import io.queuestarter.internal.engine.delivery.headers.MergeTicket;
 import io.queuestarter.internal.engine.queue.Queue;
 
@@ -61,6 +63,8 @@ final class SupersededLetters {
 	private final Map<TopicPartition, Long> ends;
 
 	private final Predicate<DeadLetter> mayBeMoved;
+
+	private final Predicate<DeadLetter> isLeftBehind;
 
 	private LaterRecords records;
 
@@ -97,16 +101,18 @@ final class SupersededLetters {
 	 * Creates the check of a job.
 	 * @param positions the offsets of the job's next letters
 	 * @param ends the offsets at which the job ends
+	 * @param isLeftBehind whether another job could merge a letter, but this one does not
 	 */
 	SupersededLetters(Queue queue, Job job, LetterScanner scanner, Supplier<Map<TopicPartition, Long>> positions,
-			Map<TopicPartition, Long> ends, Predicate<DeadLetter> mayBeMoved) {
+			Map<TopicPartition, Long> ends, Predicate<DeadLetter> mayBeMoved, Predicate<DeadLetter> isLeftBehind) {
 		this.queue = queue;
 		this.job = job;
 		this.scanner = scanner;
 		this.positions = positions;
 		this.ends = ends;
 		this.mayBeMoved = mayBeMoved;
-		this.records = new LaterRecords(queue, job.request());
+		this.isLeftBehind = isLeftBehind;
+		this.records = new LaterRecords(queue, job.request(), isLeftBehind);
 	}
 
 	/**
@@ -143,7 +149,7 @@ final class SupersededLetters {
 	}
 
 	private void beginWith(KeyedLetter first) {
-		this.records = new LaterRecords(this.queue, this.job.request());
+		this.records = new LaterRecords(this.queue, this.job.request(), this.isLeftBehind);
 		this.records.add(first);
 		this.newest.clear();
 		this.late.clear();
@@ -245,10 +251,16 @@ final class SupersededLetters {
 		return new Deadline(time, this.job.time()::nanoTime);
 	}
 
-	/** Whether the letter for which the check is ready is superseded. */
-	boolean isSuperseded(DeadLetter letter) {
+	/** Why the letter for which the check is ready must stay, or null. */
+	@Nullable SkipReason skipReason(DeadLetter letter) {
 		KeyedLetter keyed = this.records.describe(letter);
-		return keyed != null && this.records.isSuperseded(keyed);
+		return (keyed != null) ? this.records.skipReason(Position.of(letter), keyed) : null;
+	}
+
+	/** The copy that an earlier job has made of that letter, or null. */
+	@Nullable StoredCopy storedCopyOf(DeadLetter letter) {
+		KeyedLetter keyed = this.records.describe(letter);
+		return (keyed != null) ? this.records.storedCopyOf(Position.of(letter), keyed) : null;
 	}
 
 	/** The ticket of the letter for which the check is ready; null if it has no key. */

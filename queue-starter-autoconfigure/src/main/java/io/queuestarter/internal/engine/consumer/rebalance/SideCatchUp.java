@@ -22,6 +22,8 @@ import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
 import io.queuestarter.internal.engine.consumer.intake.RangeReader;
 import io.queuestarter.internal.engine.delivery.headers.BeforeWaiting;
+import io.queuestarter.internal.engine.delivery.headers.HeaderHistory;
+import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.delivery.range.AwaitedLetters;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 
@@ -151,7 +153,9 @@ public final class SideCatchUp {
 	}
 
 	/**
-	 * Other records that find no room are a backlog, for which the source must not wait.
+	 * The source must not wait for scheduled records, or for letters that go last, if
+	 * these find no room. But it waits for the backlog of a former owner without
+	 * ordering.
 	 */
 	private boolean isRead(Wait wait) {
 		OwnedPartition side = this.intake.partition(wait.side);
@@ -160,16 +164,23 @@ public final class SideCatchUp {
 		}
 		RangeReader reader = side.reader();
 		ConsumerRecord<byte[], byte[]> next = reader.hasPending() ? reader.nextPending() : null;
-		return Math.max(wait.position, reader.ledger().next()) >= wait.end
-				|| (next != null && !BeforeWaiting.isOn(next) && reader.lacksRoom());
+		return reader.range().backlogs().isEmpty() && (Math.max(wait.position, reader.ledger().next()) >= wait.end
+				|| (next != null && !goesFirst(next) && reader.lacksRoom()));
+	}
+
+	private static boolean goesFirst(ConsumerRecord<byte[], byte[]> copy) {
+		return (HeaderHistory.number(copy, HeaderHistory.MERGES) > 0) ? BeforeWaiting.isOn(copy)
+				: HeaderHistory.number(copy, HeaderHistory.ATTEMPTS) > 0 || !Schedule.hasHeader(copy);
 	}
 
 	private boolean hasWaitedInVain(OwnedPartition partition, Wait wait, long nowNanos) {
 		OwnedPartition side = this.intake.partition(wait.side);
 		long position = (side != null) ? side.reader().ledger().next() : 0;
-		if (!wait.hasBegun || position > wait.position || this.queue.isHalted()
+		long taken = (side != null) ? side.reader().range().backlogs().recordsTaken() : 0;
+		if (!wait.hasBegun || position > wait.position || taken != wait.taken || this.queue.isHalted()
 				|| this.queue.isPaused(partition.id())) {
 			wait.hasBegun = true;
+			wait.taken = taken;
 			wait.position = Math.max(wait.position, position);
 			wait.progressNanos = nowNanos;
 		}
@@ -178,7 +189,7 @@ public final class SideCatchUp {
 		}
 		LOGGER.warn(
 				"Queue '{}' has read nothing more from '{}' for 30 s, so '{}' no longer waits for it. "
-						+ "Newer records may supersede the merged letters there",
+						+ "Newer records may run before the moved records and merged letters there",
 				this.queue.id(), wait.side, partition.id());
 		return true;
 	}
@@ -197,6 +208,9 @@ public final class SideCatchUp {
 		 * All records of the side partition before this offset are settled or dispatched.
 		 */
 		long position;
+
+		/** The records that were read again for the deferred backlogs there. */
+		long taken;
 
 		boolean hasBegun;
 

@@ -189,11 +189,12 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 
 	/**
 	 * Whether a record waits for the time in its schedule header. Dead letters do not. An
-	 * adopted listener without a side topic ignores the header, too, as a plain listener
-	 * does.
+	 * adopted listener ignores the header, too, as a plain listener does, unless it has a
+	 * side topic for more than merges.
 	 */
 	public boolean followsSchedules() {
-		return !this.readsLetters && (this.adopted == null || this.retry.sideTopic() != null);
+		return !this.readsLetters
+				&& (this.adopted == null || (this.adopted.followsSchedules() && this.retry.sideTopic() != null));
 	}
 
 	/**
@@ -203,8 +204,10 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 	 * @param concurrency the container's concurrency from which the slots were derived,
 	 * or 0 if they are configured
 	 * @param rebalanceTimeout time for which a rebalance waits for running calls
+	 * @param followsSchedules whether its settings ask for more of a queue than a plain
+	 * listener has
 	 */
-	public record Adopted(int concurrency, Duration rebalanceTimeout) {
+	public record Adopted(int concurrency, Duration rebalanceTimeout, boolean followsSchedules) {
 
 		/** The upper bound of {@code dispatch.max-in-flight}. */
 		public static final int MAX_SLOTS = 100_000;

@@ -2,8 +2,6 @@ package io.queuestarter.internal.spring.listener.consumer;
 
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 
-import io.queuestarter.Ordering;
-
 /**
  * Lowers Kafka's default fetch and poll sizes, so that a queue's consumers fit into their
  * share of the heap. Kafka's client keeps each response in memory until all its
@@ -22,9 +20,6 @@ final class FetchSizes {
 
 	private static final int MIN_POLL_RECORDS = 50;
 
-	/** Larger polls let a queue that supersedes records read its backlog sooner. */
-	private static final int POLL_RECORDS_WITH_LATEST = 5_000;
-
 	private FetchSizes() {
 	}
 
@@ -33,19 +28,13 @@ final class FetchSizes {
 	 * @param bufferBytes the queue's {@code buffer.max-size}
 	 * @param heapBytes what the heap allows for one response
 	 */
-	static void setDefaults(ConsumerSettings settings, Ordering ordering, long bufferBytes, long heapBytes) {
+	static void setDefaults(ConsumerSettings settings, long bufferBytes, long heapBytes) {
 		lower(settings, ConsumerConfig.FETCH_MAX_BYTES_CONFIG, ConsumerConfig.DEFAULT_FETCH_MAX_BYTES,
 				Math.min(Math.max(bufferBytes, ConsumerConfig.DEFAULT_MAX_PARTITION_FETCH_BYTES), heapBytes));
 		lower(settings, ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG,
 				ConsumerConfig.DEFAULT_MAX_PARTITION_FETCH_BYTES, heapBytes / PARTITIONS);
-		String name = ConsumerConfig.MAX_POLL_RECORDS_CONFIG;
-		long fitting = Math.max(MIN_POLL_RECORDS, heapBytes / RECORD_BYTES);
-		if (ordering == Ordering.LATEST && settings.get(name) == null) {
-			settings.listener().setProperty(name, Long.toString(Math.min(fitting, POLL_RECORDS_WITH_LATEST)));
-		}
-		else {
-			lower(settings, name, ConsumerConfig.DEFAULT_MAX_POLL_RECORDS, fitting);
-		}
+		lower(settings, ConsumerConfig.MAX_POLL_RECORDS_CONFIG, ConsumerConfig.DEFAULT_MAX_POLL_RECORDS,
+				Math.max(MIN_POLL_RECORDS, heapBytes / RECORD_BYTES));
 	}
 
 	private static void lower(ConsumerSettings settings, String name, int kafkaDefault, long limit) {

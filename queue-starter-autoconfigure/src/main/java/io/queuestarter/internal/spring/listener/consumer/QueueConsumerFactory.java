@@ -174,8 +174,8 @@ public final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[
 			properties.putIfAbsent(ConsumerConfig.ISOLATION_LEVEL_CONFIG, this.isolationLevel);
 		}
 		this.queue.setIsolation(isolationOf(settings));
-		FetchSizes.setDefaults(settings, this.queue.settings().properties().ordering(),
-				this.queue.settings().limits().bytes(), this.queue.lanes().heapShare().fetch());
+		FetchSizes.setDefaults(settings, this.queue.settings().limits().bytes(),
+				this.queue.lanes().heapShare().fetch());
 		slowHeartbeatThread(settings);
 		String zone = this.queue.settings().properties().zone().own();
 		if (zone != null && settings.get(ConsumerConfig.CLIENT_RACK_CONFIG) == null) {

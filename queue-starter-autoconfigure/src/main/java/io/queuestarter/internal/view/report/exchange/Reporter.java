@@ -36,6 +36,7 @@ import io.queuestarter.internal.engine.pace.TenantDelays;
 import io.queuestarter.internal.engine.pace.TenantLoans;
 import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.view.observe.BreakerNames;
 import io.queuestarter.internal.view.observe.DeadLetterWatch;
 import io.queuestarter.internal.view.observe.Doctor;
 import io.queuestarter.internal.view.observe.OutcomeCounts;
@@ -352,9 +353,14 @@ public final class Reporter {
 		Tenants tenants = TenantStatuses.of(own, messages, wanted, this.wantedTenants.ofGroup(wanted, others));
 		keys.answers().values().forEach((answer) -> answer.forEach(messages::addWanted));
 		this.hasUnlistedTenants = tenants.unlisted() > 0;
+		BreakerNames names = new BreakerNames(own, messages::tenant);
 		return new Status(this.instance.name(), own.state(), load(views), own.figures().limitReason(),
-				partitions.waiting(), this.instance.doctor().findings(own), errors(),
-				own.figures().circuitStates().stream().filter(CircuitState::paused).map(CircuitState::name).toList(),
+				partitions.waiting(), names.inFindings(this.instance.doctor().findings(own)), errors(),
+				names.inCircuits(own.figures().circuitStates())
+					.stream()
+					.filter(CircuitState::paused)
+					.map(CircuitState::name)
+					.toList(),
 				own.consumers().partitionCounts(), described,
 				own.servedLanes()
 					.stream()

@@ -16,7 +16,8 @@ import io.queuestarter.setting.QueueProperties;
 
 /**
  * Decides whether an exception message goes to the report topic, and masks it. It may
- * quote a record, and stays there for a week. <em>Thread-safe.</em>
+ * quote a record, and stays there for a week. The names of tenants follow the same rule.
+ * <em>Thread-safe.</em>
  */
 public final class MessagePolicy {
 
@@ -53,6 +54,12 @@ public final class MessagePolicy {
 		}
 		// An unchanged text still passes the masks of the instance that shows it.
 		return masked.equals(message.text()) ? message : new ErrorMessage(masked, false, true);
+	}
+
+	/** Returns the name of a tenant as it may leave this instance, or null. */
+	@Nullable String tenantToReport(Queue queue, String header, String name) {
+		return queue.engines().stream().allMatch((engine) -> mayLeave(queue, engine.lane()))
+				? new Masks(queue.id(), this.masks).apply("header:" + header, name, Level.DEBUG) : null;
 	}
 
 	private boolean mayLeave(Queue queue, String lane) {

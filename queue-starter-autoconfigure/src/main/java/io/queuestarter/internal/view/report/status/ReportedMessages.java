@@ -13,9 +13,9 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.settle.TenantFailures;
 
 /**
- * Chooses the exception messages for a report. They are the only part of it that may
- * quote a record, so they leave the instance only as the {@link MessagePolicy} allows.
- * <em>Not thread-safe.</em>
+ * Chooses the exception messages for a report. Beside the names of tenants, they are the
+ * only part of it that may quote a record, so they leave the instance only as the
+ * {@link MessagePolicy} allows. <em>Not thread-safe.</em>
  */
 public final class ReportedMessages {
 
@@ -76,6 +76,13 @@ public final class ReportedMessages {
 		if (reported != null) {
 			this.byPosition.put(position, reported);
 		}
+	}
+
+	/** The name of a tenant as the report may have it. */
+	public String tenant(String header, String name) {
+		String reported = this.staysHere ? name
+				: (this.policy != null) ? this.policy.tenantToReport(this.queue, header, name) : null;
+		return (reported != null) ? reported : "***";
 	}
 
 	public Map<String, ErrorMessage> byPosition() {

@@ -80,7 +80,8 @@ class PartitionCountTests {
 			.header(ResolvedNotes.HEADER, "set by a producer")
 			.make();
 
-		assertThat(List.of(this.source.owns(letter), this.source.mayDelete(letter, Set.of()))).containsOnly(isOwn);
+		assertThat(List.of(this.source.owns(letter), this.source.mayDelete(letter))).containsExactly(isOwn,
+				isOwn && letter.group() != null);
 	}
 
 	private static DeadLetter letter(long offset) {

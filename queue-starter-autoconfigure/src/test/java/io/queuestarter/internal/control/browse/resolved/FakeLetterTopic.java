@@ -169,6 +169,9 @@ public final class FakeLetterTopic extends ClientFactory {
 		}
 
 		private void fetch(TopicPartition partition) {
+			if (position(partition) < LETTERS) {
+				seek(partition, LETTERS);
+			}
 			long from = Math.max(position(partition), FakeLetterTopic.this.startOffset);
 			long end = end(partition, this.isolation);
 			records(partition).filter((record) -> record.offset() >= from && record.offset() < end)

@@ -56,13 +56,13 @@ public final class Merge {
 		}
 		LetterScanner scanner = LetterScanner.open(ReadAccess.of(queue), queue.time()::nanoTime);
 		this.id = queue.randomness().newId().toString();
-		this.later = new LaterRecords(queue, request);
+		this.later = new LaterRecords(queue, request, (letter) -> false);
 		this.letters.stream().map(this.later::describe).filter(Objects::nonNull).forEach(this.later::add);
 		if (!this.later.advance(scanner, new Deadline(Duration.ofMinutes(1), queue.time()::nanoTime))) {
 			throw new AssertionError("The check has not ended");
 		}
-		this.mover = new TicketMover(handler, this::ticketFor, new OwnerAnswers(queue, this.id), handler::stores,
-				queue.time());
+		this.mover = new TicketMover(handler, this::ticketFor, (letter) -> null, new OwnerAnswers(queue),
+				handler::stores, queue.time());
 	}
 
 	private MergeTicket ticketFor(DeadLetter letter) {
@@ -75,7 +75,7 @@ public final class Merge {
 		while (!this.letters.isEmpty() && this.mover.obstacle() == null && this.mover.hasCapacity()) {
 			DeadLetter letter = this.letters.remove();
 			KeyedLetter keyed = (this.later != null) ? this.later.describe(letter) : null;
-			if (keyed != null && this.later.isSuperseded(keyed)) {
+			if (keyed != null && this.later.skipReason(OwnerAnswers.Position.of(letter), keyed) != null) {
 				this.leftOut.accept(letter.record());
 			}
 			else {

@@ -75,7 +75,7 @@ class MergeTests {
 				assertThat(job.status()).isEqualTo(JobStatus.COMPLETED);
 				assertThat(job.moved()).isEqualTo(4);
 				assertThat(job.failedAgain()).isEqualTo(4);
-				assertThat(Broker.records(topic + "-dlq")).hasSize(4 * (run + 1));
+				assertThat(Broker.letters(topic + "-dlq")).hasSize(4 * (run + 1));
 			}
 			for (int run = 0; run < 2; run++) {
 				JobView job = merge(app, LetterFilter.NONE, JobTarget.HANDLER);
@@ -85,7 +85,7 @@ class MergeTests {
 			}
 			assertThat(app.bean(Handler.class).merges).containsExactlyInAnyOrder(0, 0, 0, 0, 1, 1, 1, 1, 2, 2, 2, 2, 3,
 					3, 3, 3);
-			assertThat(Broker.records(topic + "-dlq").stream().map(MergeTests::merges)).containsExactlyInAnyOrder(0, 0,
+			assertThat(Broker.letters(topic + "-dlq").stream().map(MergeTests::merges)).containsExactlyInAnyOrder(0, 0,
 					0, 0, 1, 1, 1, 1, 2, 2, 2, 2, 3, 3, 3, 3);
 		}
 	}
@@ -361,7 +361,7 @@ class MergeTests {
 
 			assertThat(job.status()).isEqualTo(JobStatus.FAILED);
 			assertThat(job.lastError()).contains(topic + "-dlq-0", topic + "-dlq-1", "cleanup.policy is 'compact'");
-			assertThat(Broker.records(topic + "-dlq")).hasSize(1);
+			assertThat(Broker.letters(topic + "-dlq")).hasSize(1);
 			assertThat(unresolved(topic)).isEqualTo(1);
 		}
 	}
@@ -389,12 +389,12 @@ class MergeTests {
 			DeadLetter.await(topic, 6);
 			JobView marked = await(app, purge(app, LetterFilters.parse(Map.of("key", "key-1"))).id());
 			assertThat(marked.moved()).isEqualTo(3);
-			assertThat(Broker.records(topic + "-dlq")).hasSize(6);
+			assertThat(Broker.letters(topic + "-dlq")).hasSize(6);
 			assertThat(unresolved(topic)).isEqualTo(3);
 
 			JobView deleted = await(app, purge(app, LetterFilter.NONE).id());
 			assertThat(deleted.status()).isEqualTo(JobStatus.COMPLETED);
-			assertThat(Broker.records(topic + "-dlq")).isEmpty();
+			assertThat(Broker.letters(topic + "-dlq")).isEmpty();
 			assertThat(unresolved(topic)).isZero();
 		}
 	}
@@ -412,7 +412,7 @@ class MergeTests {
 
 			assertThat(job.moved()).isEqualTo(1);
 			assertThat(app.bean(Handler.class).handled).containsExactly("good");
-			assertThat(new String(Broker.records(topic + "-dlq").get(0).value(), StandardCharsets.UTF_8))
+			assertThat(new String(Broker.letters(topic + "-dlq").get(0).value(), StandardCharsets.UTF_8))
 				.isEqualTo("bad");
 		}
 	}

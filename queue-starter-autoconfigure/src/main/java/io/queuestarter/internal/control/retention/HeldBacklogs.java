@@ -23,13 +23,13 @@ import io.queuestarter.internal.engine.dispatch.TaskQueue;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * Dead-letters the waiting records of tenants and lanes when their deletion is imminent.
- * It covers the records that wait for a pause, rate or outage of their tenant, and every
- * deferred backlog in a side partition. As these end, the next come into memory.
+ * Dead-letters waiting records when their deletion is imminent. It covers every copy in a
+ * side partition, and the records of a source that wait for more than a slot. As these
+ * end, the next come into memory.
  *
  * @param order null in an unordered queue
  */
-record HeldTenants(Queue queue, Expiries expiries, @Nullable DeliveryOrder order) {
+record HeldBacklogs(Queue queue, Expiries expiries, @Nullable DeliveryOrder order) {
 
 	/** If the retention is unknown, a record may wait as long as in an outage pause. */
 	private static final Duration IF_UNKNOWN = PartitionExpiry.IF_UNKNOWN.multipliedBy(HeldKey.OUTAGE_FACTOR);
@@ -39,13 +39,6 @@ record HeldTenants(Queue queue, Expiries expiries, @Nullable DeliveryOrder order
 
 	/** Dropped content that is requested at once. */
 	private static final int MAX_REFETCHES = 100;
-
-	/** Whether the queue has tenants or lanes. */
-	boolean exist() {
-		return this.queue.engines().size() > 1 || this.queue.engines()
-			.stream()
-			.anyMatch((lane) -> lane.settings().properties().dispatch().tenantHeader() != null);
-	}
 
 	/** Whether a partition may have such records. Never blocks. */
 	boolean mayWaitIn(PartitionView view) {
@@ -66,7 +59,10 @@ record HeldTenants(Queue queue, Expiries expiries, @Nullable DeliveryOrder order
 		List<Delivery> records = new ArrayList<>();
 		partition.forEach(records::add);
 		records.sort(Comparator.comparingLong(Delivery::offset));
-		Delivery oldest = records.stream().filter(this::isHeld).findFirst().orElse(null);
+		Delivery oldest = records.stream()
+			.filter((record) -> isHeld(record) && lettersOf(record) != null)
+			.findFirst()
+			.orElse(null);
 		if (oldest == null) {
 			return null;
 		}
@@ -81,7 +77,10 @@ record HeldTenants(Queue queue, Expiries expiries, @Nullable DeliveryOrder order
 		return null;
 	}
 
-	/** {@link HeldKey} looks after the outages of an ordered queue. */
+	/**
+	 * A queue that is only slow may still catch up in its source, as a plain listener
+	 * would. {@link HeldKey} looks after the failures of an ordered queue.
+	 */
 	private boolean isHeld(Delivery record) {
 		DeliveryState state = record.state();
 		if ((state != DeliveryState.QUEUED && state != DeliveryState.WAITING) || !record.context().isServed()
@@ -89,8 +88,17 @@ record HeldTenants(Queue queue, Expiries expiries, @Nullable DeliveryOrder order
 				|| record.range().ranges().isRevoked() || record.range().ranges().isCutOff()) {
 			return false;
 		}
-		return isDeferredCopy(record) || record.isHeldForTenant()
-				|| (this.order == null && record.tenantOrNull() != null && record.isParkedFor(WaitReason.OUTAGE));
+		if (isDeferredCopy(record)) {
+			return true;
+		}
+		return switch (record.waitsFor()) {
+			case RATE -> true;
+			case OUTAGE, RETRY, RETRY_AFTER -> this.order == null;
+			case SLOT, TENANT ->
+				(this.order == null && record.range().role().holdsCopies()) || record.isHeldForTenant();
+			case PAUSE -> record.isHeldForTenant();
+			case null, default -> false;
+		};
 	}
 
 	private static boolean isDeferredCopy(Delivery record) {
@@ -99,15 +107,18 @@ record HeldTenants(Queue queue, Expiries expiries, @Nullable DeliveryOrder order
 
 	/**
 	 * A copy has waited since it was written, and an original at least since it was read.
+	 * So has a copy that may be about to run, because it needs only a slot.
 	 */
 	private Duration heldFor(Delivery record) {
-		return (record.range().role().holdsCopies() && record.timestamp() >= 0)
+		return (record.range().role().holdsCopies() && record.timestamp() >= 0 && record.waitsFor() != WaitReason.SLOT)
 				? Duration.between(Instant.ofEpochMilli(record.timestamp()), this.queue.time().brokerNow())
 				: Duration.ofNanos(this.queue.time().nanoTime() - record.admittedNanos());
 	}
 
+	/** The limits of its retries replace a guess. */
 	private boolean isImminent(Threat threat, Delivery record) {
-		return threat.isImminent().test(record) && (!threat.isGuess() || heldFor(record).compareTo(IF_UNKNOWN) >= 0);
+		return threat.isImminent().test(record) && (!threat.isGuess() || (heldFor(record).compareTo(IF_UNKNOWN) >= 0
+				&& !record.isParkedFor(WaitReason.RETRY) && !record.isParkedFor(WaitReason.RETRY_AFTER)));
 	}
 
 	/**
@@ -151,8 +162,7 @@ record HeldTenants(Queue queue, Expiries expiries, @Nullable DeliveryOrder order
 		return !record.isDropped() && record.state() != DeliveryState.IN_FLIGHT
 				&& this.queue.lanes()
 					.interventionsFor(record)
-					.deadLetterForRetention(record, letters,
-							threat.cause() + ". The record still waited for its tenant or lane");
+					.deadLetterForRetention(record, letters, threat.cause() + ". The record still waited for its turn");
 	}
 
 }
