@@ -40,8 +40,8 @@ public @interface QueueDeadLetterListener {
 	String lane() default "";
 
 	/**
-	 * Whether the first deployment also gets the letters that exist already, including
-	 * merged and purged ones. All methods of a queue must agree.
+	 * Whether the first deployment also gets the letters that exist already, unless they
+	 * are merged or purged. All methods of a queue must agree.
 	 * @return {@code true} to include them
 	 */
 	boolean includeOld() default false;

@@ -25,7 +25,7 @@ final class AttemptRules {
 
 	private static final int KEYS_UNTIL_PAUSE = 10;
 
-	/** So few records that time out are no partial outage, however they count. */
+	/** So few records that time out are no overload. */
 	private static final int FEW_TIMEOUTS = 2;
 
 	private final Set<Trip> timedOut = new HashSet<>();
@@ -70,7 +70,7 @@ final class AttemptRules {
 	void failed(Handler.Run run, Kind kind) {
 		Trip trip = run.trip();
 		long now = this.world.millis();
-		Limits limits = limits(trip);
+		Limits limits = (kind == Kind.TIMEOUT) ? limitsOfTimeouts(trip) : limits(trip);
 		Failures known = this.failures.computeIfAbsent(trip, (absent) -> new Failures(now));
 		if (trip.isUnreadable && !(holdsKey(trip) && !trip.isMerged)) {
 			// Rule 1 needs no attempts.
@@ -98,17 +98,16 @@ final class AttemptRules {
 			// The new owner's time begins with its own first failure.
 			known.restart(-1, now);
 		}
-		// With more, they may count as an outage: concepts/failures.md, "A service hangs
-		// for some records".
+		// With more, they may use up no attempts: concepts/failures.md, "Overload".
 		if (kind == Kind.TIMEOUT && exemption == null && this.timedOut.size() > FEW_TIMEOUTS) {
 			exemption = "many timeouts";
 		}
-		if (kind != Kind.OUTAGE && this.rules.coverage.applies(Coverage.Rule.MOST_ATTEMPTS, exemption)) {
+		if (kind == Kind.FAULT && this.rules.coverage.applies(Coverage.Rule.MOST_ATTEMPTS, exemption)) {
 			known.countedFaults++;
-			known.timeoutCounted = (kind == Kind.TIMEOUT) ? now : Trip.NEVER;
 			known.isOverdue |= limits.isTimeAlone() && isPastTime(trip, known, limits);
 		}
-		if (kind == Kind.OUTAGE && this.rules.coverage.applies(Coverage.Rule.GIVE_UP, exemption)) {
+		if (kind != Kind.FAULT && this.rules.coverage.applies(Coverage.Rule.GIVE_UP, exemption)) {
+			known.timeoutCounted = (kind == Kind.TIMEOUT) ? now : Trip.NEVER;
 			known.isOverdue = ++known.countedOutages >= limits.attemptsInOutage() && isPastTime(trip, known, limits);
 		}
 	}
@@ -121,7 +120,8 @@ final class AttemptRules {
 		Failures known = this.failures.get(trip);
 		if (known != null && known.timeoutCounted == this.world.millis()) {
 			known.timeoutCounted = Trip.NEVER;
-			known.countedFaults--;
+			known.countedOutages--;
+			known.isOverdue = false;
 		}
 	}
 
@@ -146,6 +146,12 @@ final class AttemptRules {
 		Predicate<String> counts = (key) -> !holdsKey(trip) || trip.isMerged || lane.isSetFor(trip.lane, key);
 		return new Limits(counts.test("retry.max-attempts") ? retry(trip).maxAttempts() : Integer.MAX_VALUE,
 				counts.test("retry.give-up-after") ? retry(trip).giveUpAfter().toMillis() : Long.MAX_VALUE);
+	}
+
+	/** In an ordered queue, max-attempts brings the default give-up-after with it. */
+	private Limits limitsOfTimeouts(Trip trip) {
+		return isHeld(trip) ? limits(trip)
+				: new Limits(retry(trip).maxAttempts(), retry(trip).giveUpAfter().toMillis());
 	}
 
 	/** Whether no number of attempts ends the failures of a bad record. */
@@ -184,8 +190,8 @@ final class AttemptRules {
 		// operate/dead-letters.md: a merged record goes back without waiting for an
 		// outage to
 		// end.
-		int faults = known.faults + known.timeouts + (trip.isMerged ? known.outages : 0);
-		// concepts/failures.md: while many records hang, a timeout counts like an outage.
+		int faults = known.faults + (trip.isMerged ? known.outages + known.timeouts : 0);
+		// concepts/failures.md: a timeout counts like an outage.
 		boolean endsAnOutage = reason.equals("timeout") && hasGivenUp;
 		// concepts/order.md, "When many keys fail": a pause allows few attempts.
 		boolean endsAPause = pausesForKeys(trip) && known.faults > 0
@@ -259,7 +265,7 @@ final class AttemptRules {
 		/** An exception that looks like an outage. */
 		OUTAGE,
 
-		/** It counts as a fault or as an outage, depending on the other records. */
+		/** It counts as an outage, and may show an overload. */
 		TIMEOUT
 
 	}

@@ -33,7 +33,7 @@ class PartialOutageTests {
 	@ParameterizedTest
 	@Cases(value = { "5, 170, 1", "10, 170, 2", "100, 170, 1" },
 			variants = { "10, 170, 1", "25, 170, 1", "50, 170, 1", "90, 170, 1", "97, 170, 1", "10, 1800, 1" })
-	void serviceThatHangsForSomeRecordsCostsHardlyAny(int percent, int seconds, int instances) {
+	void serviceThatHangsForSomeRecordsCostsNone(int percent, int seconds, int instances) {
 		World world = start(new Setup().on(instances, instances));
 		SmallService service = new SmallService(100_000,
 				() -> (world.millis() > MINUTE && world.millis() < MINUTE + 1_000L * seconds) ? 60 * MINUTE : 100);
@@ -43,7 +43,7 @@ class PartialOutageTests {
 		flow(world, 60, percent, service);
 		world.finish(3 * MINUTE);
 
-		assertThat(letters(world)).isLessThanOrEqualTo(10);
+		assertThat(letters(world)).isZero();
 		// Beyond that, their first attempts alone need the slots.
 		if (percent <= 25) {
 			assertThat(world.trips.stream()
@@ -84,24 +84,8 @@ class PartialOutageTests {
 		assertThat(letters(world)).isZero();
 	}
 
-	@ParameterizedTest
-	@ValueSource(booleans = { false, true })
-	void unreadableOrFilteredRecordsDoNotEndTheOutage(boolean areFiltered) {
-		World world = start(new Setup());
-		send(world, 200, 20, hangingUntil(world, 5 * MINUTE));
-		world.run(40_000);
-
-		world.send(300, (trip, number) -> {
-			trip.isUnreadable = !areFiltered;
-			trip.isFiltered = areFiltered;
-		});
-		world.finish(10 * MINUTE);
-
-		assertThat(letters(world)).isEqualTo(areFiltered ? 0 : 300);
-	}
-
 	@Test
-	void serviceOfATenantWithOneSlotCostsHardlyAny() {
+	void serviceOfATenantWithOneSlotCostsNone() {
 		World world = start(
 				new Setup().with("dispatch.tenant-header", "tenant").with("dispatch.tenant-max-in-flight", 1));
 		SmallService service = hangingUntil(world, 15 * MINUTE);
@@ -145,19 +129,19 @@ class PartialOutageTests {
 
 	@ParameterizedTest
 	@MethodSource("features")
-	void itCostsHardlyAnyWithEachFeature(Feature feature) {
+	void itCostsNoneWithEachFeature(Feature feature) {
 		World world = start(feature.configureWithoutExpiry(new Setup().on(2, 2), this.random));
 		SmallService service = hangingUntil(world, 170_000);
 
 		flow(world, 200, 10, service);
 		world.finish(20 * MINUTE);
 
-		assertThat(letters(world)).isLessThanOrEqualTo(10);
+		assertThat(letters(world)).isZero();
 	}
 
 	@ParameterizedTest
 	@Cases(value = "100, 170", variants = { "2000, 170", "100, 900", "500, 170", "20000, 600" })
-	void serviceThatHangsForSomeKeysCostsHardlyAny(int keys, int seconds) {
+	void serviceThatHangsForSomeKeysCostsNone(int keys, int seconds) {
 		World world = start(new Setup().with("ordering", "key"));
 		SmallService service = hangingUntil(world, 1_000L * seconds);
 
@@ -171,32 +155,34 @@ class PartialOutageTests {
 		}
 		world.finish(10 * MINUTE);
 
-		assertThat(letters(world)).isLessThanOrEqualTo(10);
+		assertThat(letters(world)).isZero();
 	}
 
 	@Test
-	void oneInAHundredOfABacklogGetsTenAttempts() {
-		World world = start(new Setup());
-
+	void oneInAHundredThatAlwaysHangsIsGivenUpAsInAnyOutage() {
+		World world = start(new Setup().with("retry.give-up-after", "10m"));
 		send(world, 3_000, 1, hangingUntil(world, 60 * MINUTE));
-		world.finish(6 * MINUTE);
+
+		while (world.millis() < 16 * MINUTE) {
+			send(world, 1, 0, null);
+			world.run(5_000);
+		}
 
 		assertThat(world.trips).filteredOn((trip) -> trip.service != null)
 			.isNotEmpty()
-			.allMatch((trip) -> trip.letter != null && trip.starts.size() == 10);
+			.allMatch((trip) -> trip.letter != null && trip.deadLettered - trip.sent >= 10 * MINUTE);
 	}
 
-	@Test
-	@Variant(of = "oneInAHundredOfABacklogGetsTenAttempts")
-	void oneInAHundredThatAlwaysHangsGetsTenAttempts() {
+	@ParameterizedTest
+	@ValueSource(ints = { 20, 90 })
+	void serviceThatHangsCostsNoRecordOfAQuietQueue(int minutes) {
 		World world = start(new Setup());
+		world.step = 1_000;
+		send(world, 3, 100, hangingUntil(world, minutes * MINUTE));
 
-		flow(world, 600, 1, new SmallService(100_000, () -> 60 * MINUTE));
-		world.finish(6 * MINUTE);
+		world.finish((minutes + 10) * MINUTE);
 
-		assertThat(world.trips).filteredOn((trip) -> trip.service != null)
-			.isNotEmpty()
-			.allMatch((trip) -> trip.letter != null && trip.starts.size() == 10);
+		assertThat(letters(world)).isZero();
 	}
 
 	@Test

@@ -23,9 +23,9 @@ import io.queuestarter.internal.engine.dispatch.TaskQueue;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * Dead-letters waiting records when their deletion is imminent. It covers every copy in a
- * side partition, and the records of a source that wait for more than a slot. As these
- * end, the next come into memory.
+ * Dead-letters waiting records when their deletion is imminent. It covers the copies in a
+ * side partition, and the records of a source that wait for more than a slot.
+ * {@link HeldKey} looks after failing keys. As these end, the next come into memory.
  *
  * @param order null in an unordered queue
  */
@@ -107,10 +107,13 @@ record HeldBacklogs(Queue queue, Expiries expiries, @Nullable DeliveryOrder orde
 
 	/**
 	 * A copy has waited since it was written, and an original at least since it was read.
-	 * So has a copy that may be about to run, because it needs only a slot.
+	 * So has a copy that may be about to run, because it needs only a slot or the queue's
+	 * rate.
 	 */
 	private Duration heldFor(Delivery record) {
-		return (record.range().role().holdsCopies() && record.timestamp() >= 0 && record.waitsFor() != WaitReason.SLOT)
+		boolean mayRunSoon = record.waitsFor() == WaitReason.SLOT
+				|| (record.waitsFor() == WaitReason.RATE && !record.isHeldForTenant());
+		return (record.range().role().holdsCopies() && record.timestamp() >= 0 && !mayRunSoon)
 				? Duration.between(Instant.ofEpochMilli(record.timestamp()), this.queue.time().brokerNow())
 				: Duration.ofNanos(this.queue.time().nanoTime() - record.admittedNanos());
 	}

@@ -115,7 +115,7 @@ public final class Delivery extends DeliveryHistory {
 		int number = attempts() + ((failed != null && failed.takeUncounted()) ? 0 : 1);
 		Attempt next = new Attempt(this, current, number, resultListener, slot, time, timeout.toNanos(), circuit);
 		if (before == null && this.forgottenAttempt == 0) {
-			assignStartNumbers(circuit.partialOutage(), next.startedNanos());
+			startedFirst(circuit.nextStartNumber(), next.startedNanos());
 		}
 		this.attempt = next;
 		if (!changeState(DeliveryState.QUEUED, next)) {

@@ -266,6 +266,10 @@ public final class FailedAttempts {
 		this.uncounted = true;
 	}
 
+	public boolean wasRefused() {
+		return this.firstRefusalNanos != null;
+	}
+
 	/** Time since the record was first refused, or 0 if it never was. */
 	public long nanosSinceFirstRefusal(long nowNanos) {
 		return nowNanos - Objects.requireNonNullElse(this.firstRefusalNanos, nowNanos);

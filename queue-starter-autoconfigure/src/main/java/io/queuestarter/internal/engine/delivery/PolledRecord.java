@@ -16,7 +16,6 @@ import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
-import io.queuestarter.internal.engine.outage.PartialOutage;
 
 /**
  * The part of a {@link Delivery} that describes the polled record: its partition and
@@ -78,9 +77,6 @@ public abstract class PolledRecord {
 
 	/** Set before the first attempt starts. */
 	private long firstStartNanos;
-
-	/** Set before the first attempt starts. */
-	private long tenantStartNumber;
 
 	/** Volatile; set before the content is dropped. */
 	private volatile boolean hadSchedule;
@@ -351,19 +347,13 @@ public abstract class PolledRecord {
 		return this.waitsByTenant ? tenant() : "";
 	}
 
-	/**
-	 * Numbers the first attempt. The numbers show which share of the recently started
-	 * records times out.
-	 */
-	final void assignStartNumbers(PartialOutage outage, long nowNanos) {
+	final void startedFirst(long number, long nowNanos) {
 		this.firstStartNanos = nowNanos;
-		this.startNumber = outage.ofAll().started();
-		this.tenantStartNumber = (this.tenant != null) ? outage.of(this.tenant).started() : 0;
+		this.startNumber = number;
 	}
 
 	/**
-	 * Sequence number of the record among those that have started under its circuit
-	 * breaker. It is valid once an attempt has started.
+	 * Orders the first starts in an ordered queue; 0 until an attempt has started.
 	 */
 	public long startNumber() {
 		return this.startNumber;
@@ -372,14 +362,6 @@ public abstract class PolledRecord {
 	/** When its first attempt began here. It is valid once an attempt has started. */
 	public long firstStartNanos() {
 		return this.firstStartNanos;
-	}
-
-	/**
-	 * Sequence number of the record among the started records of its tenant, or 0 without
-	 * tenants.
-	 */
-	public long tenantStartNumber() {
-		return this.tenantStartNumber;
 	}
 
 	@Override

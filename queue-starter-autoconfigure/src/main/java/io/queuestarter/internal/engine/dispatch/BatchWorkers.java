@@ -68,8 +68,22 @@ final class BatchWorkers<T> {
 	 * @param together waiting tasks that can share batches
 	 */
 	int workersNeeded(int alone, int together, int freeSlots) {
+		if (!hasRate()) {
+			return 0;
+		}
 		int left = this.isLingering ? 0 : Math.min(freeSlots, together);
 		return Math.min(Math.min(freeSlots, this.permits), alone + (left + this.size - 1) / this.size);
+	}
+
+	/**
+	 * Whether the rate allows a batch of the tasks that wait. Otherwise each refill would
+	 * start a batch of its few tasks.
+	 */
+	private boolean hasRate() {
+		KeyOrdering<T> keys = this.dispatcher.keyOrdering;
+		int waiting = this.dispatcher.waitingTasks.regular() + ((keys != null) ? keys.waiting() : 0);
+		return this.dispatcher.slots
+			.hasRateFor(Math.clamp(Math.min(waiting, this.dispatcher.slots.unused()), 1, this.size));
 	}
 
 	/** Wakes the lingering worker. */
@@ -123,7 +137,7 @@ final class BatchWorkers<T> {
 			ended.forEach((run) -> this.dispatcher.free(run.slot()));
 			// A worker that has just run a batch returns its permit.
 			this.permits += isNew ? 0 : 1;
-			TaskQueue<T> queue = (this.permits > 0 && this.dispatcher.mayCall()) ? nextQueue() : null;
+			TaskQueue<T> queue = (this.permits > 0 && this.dispatcher.mayCall() && hasRate()) ? nextQueue() : null;
 			if (queue != null) {
 				this.permits--;
 				this.dispatcher.workers.callBegins();

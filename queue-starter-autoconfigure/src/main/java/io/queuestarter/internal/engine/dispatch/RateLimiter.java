@@ -16,7 +16,10 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
  * <p>
  * The next task starts as soon as any bytes and cost are left, and those after it wait
  * until its debt is paid. So a costly task keeps its turn, and starts even if it costs
- * more than a balance can hold. <em>Thread-safe.</em>
+ * more than a balance can hold.
+ * <p>
+ * While tasks wait for a batch, the balance saves up for it, but for at most a second.
+ * <em>Thread-safe.</em>
  */
 /*
  * Each dispatcher checks and deducts under its own lock, so two dispatchers may both take
@@ -29,6 +32,9 @@ public final class RateLimiter<T> {
 	 * nothing.
 	 */
 	private static final double BURST_SECONDS = 0.25;
+
+	/** A batch waits at most so long for its share of the rate. */
+	private static final double BATCH_SECONDS = 1;
 
 	private static final double MAX_FOR_ONE_TASK = Math.nextDown(2.0);
 
@@ -44,19 +50,26 @@ public final class RateLimiter<T> {
 	private final ToDoubleFunction<? super T> costOf;
 
 	/** Number of tasks that may start now. */
-	private final Balance tasks = new Balance();
+	private final Balance tasks = new Balance(1);
 
 	/** Bytes that may start now; below 0 after a large task. */
-	private final Balance bytes = new Balance();
+	private final Balance bytes = new Balance(0);
 
 	/** Cost that may start now; below 0 after a costly task. */
-	private final Balance cost = new Balance();
+	private final Balance cost = new Balance(0);
 
 	/** Volatile; whether bytes or cost were used up before the last refill. */
 	private volatile boolean wasInDebt;
 
+	/** Volatile; this instance's fraction of the rate at the last refill. */
+	private volatile double lastShare;
+
 	@GuardedBy("this")
 	private long filledNanos;
+
+	/** False while only lanes that have never had a record use it. */
+	@GuardedBy("this")
+	private boolean isRefilled;
 
 	/** Whether a refill has had a share of the rate. */
 	@GuardedBy("this")
@@ -112,6 +125,9 @@ public final class RateLimiter<T> {
 	 * fraction that they used
 	 */
 	public synchronized double takeDemand() {
+		if (!this.isRefilled) {
+			return 0;
+		}
 		double need = (2 * this.waitedSeconds >= this.watchedSeconds) ? 1 : this.usedSeconds / this.watchedSeconds;
 		this.watchedSeconds = 0;
 		this.waitedSeconds = 0;
@@ -122,6 +138,32 @@ public final class RateLimiter<T> {
 	/** Number of tasks that may start now. */
 	int available() {
 		return isInDebt() ? 0 : (int) Math.max(0, Math.min(Integer.MAX_VALUE, this.tasks.get()));
+	}
+
+	/**
+	 * Whether a batch may begin: the balances hold enough for so many tasks of the usual
+	 * size and cost, or all that a batch may wait for.
+	 */
+	boolean covers(int count) {
+		return available() >= Math.max(1, (int) savedFor(this.tasks, this.rate.records(), count))
+				&& this.bytes.get() >= savedFor(this.bytes, this.rate.bytes(), count - 1)
+				&& this.cost.get() >= savedFor(this.cost, this.rate.cost(), count - 1);
+	}
+
+	private double savedFor(Balance balance, double perSecond, int count) {
+		return Math.min(count * balance.usual, perSecond * this.lastShare * BATCH_SECONDS);
+	}
+
+	/**
+	 * For how long a task uses up the rate that it needs most. The result is 0 if only
+	 * the number of tasks is limited, because all tasks are then alike.
+	 */
+	double secondsOf(T task) {
+		if (this.rate.bytes() == Double.MAX_VALUE && this.rate.cost() == Double.MAX_VALUE) {
+			return 0;
+		}
+		return Math.max(1 / this.rate.records(), Math.max(this.sizeOf.applyAsLong(task) / this.rate.bytes(),
+				this.costOf.applyAsDouble(task) / this.rate.cost()));
 	}
 
 	private boolean isInDebt() {
@@ -137,17 +179,15 @@ public final class RateLimiter<T> {
 	}
 
 	void started(T task) {
-		add(-1, task);
+		this.tasks.spend(1);
+		this.bytes.spend((double) this.sizeOf.applyAsLong(task));
+		this.cost.spend(this.costOf.applyAsDouble(task));
 	}
 
 	void refund(T task) {
-		add(1, task);
-	}
-
-	private void add(int count, T task) {
-		this.tasks.add(count, Double.MAX_VALUE);
-		this.bytes.add((double) count * this.sizeOf.applyAsLong(task), Double.MAX_VALUE);
-		this.cost.add(count * this.costOf.applyAsDouble(task), Double.MAX_VALUE);
+		this.tasks.add(1, Double.MAX_VALUE);
+		this.bytes.add((double) this.sizeOf.applyAsLong(task), Double.MAX_VALUE);
+		this.cost.add(this.costOf.applyAsDouble(task), Double.MAX_VALUE);
 	}
 
 	/**
@@ -159,7 +199,12 @@ public final class RateLimiter<T> {
 	public void refill(double share, long nowNanos, long epochMillis) {
 		begin(share, nowNanos, epochMillis);
 		List<Dispatcher<T>> all = List.copyOf(this.dispatchers);
-		int first = fill(share, nowNanos, all.stream().anyMatch((each) -> each.waiting() > 0 && !each.isPaused()));
+		int batchSize = all.stream()
+			.filter((each) -> each.waiting() > 0 && !each.isPaused())
+			.mapToInt(Dispatcher::batchSize)
+			.max()
+			.orElse(0);
+		int first = fill(share, nowNanos, batchSize);
 		// The empty change makes each dispatcher start workers for the new balance.
 		for (int index = 0; index < all.size(); index++) {
 			all.get((first + index) % all.size()).change(() -> {
@@ -186,22 +231,29 @@ public final class RateLimiter<T> {
 	 * Refills the balances, and returns the index of the dispatcher that goes first. That
 	 * index advances only if an empty balance now allows a start, so that no dispatcher
 	 * loses its turn to a refill that allows none.
+	 * @param batchSize the batch size of the tasks that wait; 0 if none does
 	 */
-	private synchronized int fill(double share, long nowNanos, boolean hasWaitingTasks) {
-		boolean wasEmpty = available() == 0;
+	private synchronized int fill(double share, long nowNanos, int batchSize) {
+		this.lastShare = share;
+		this.isRefilled = true;
+		int further = Math.max(0, batchSize - 1);
+		boolean wasEmpty = !covers(1 + further);
 		// Bytes and cost that were spent in advance are demand, too.
-		boolean isNeeded = hasWaitingTasks || this.bytes.get() < 0 || this.cost.get() < 0;
+		boolean isNeeded = batchSize > 0 || this.bytes.get() < 0 || this.cost.get() < 0;
 		this.wasInDebt = isInDebt();
 		double seconds = Math.max(0, nowNanos - this.filledNanos) / NANOS_PER_SECOND;
 		this.filledNanos = Math.max(this.filledNanos, nowNanos);
-		double usedTasks = this.tasks.fill(this.rate.records() * (share * seconds), maxTasks(share));
-		double usedBytes = this.bytes.fill(this.rate.bytes() * (share * seconds), burst(this.rate.bytes(), share));
-		double usedCost = this.cost.fill(this.rate.cost() * (share * seconds), burst(this.rate.cost(), share));
+		double usedTasks = this.tasks.fill(this.rate.records() * (share * seconds),
+				maxTasks(share) + savedFor(this.tasks, this.rate.records(), further));
+		double usedBytes = this.bytes.fill(this.rate.bytes() * (share * seconds),
+				burst(this.rate.bytes(), share) + savedFor(this.bytes, this.rate.bytes(), further));
+		double usedCost = this.cost.fill(this.rate.cost() * (share * seconds),
+				burst(this.rate.cost(), share) + savedFor(this.cost, this.rate.cost(), further));
 		this.watchedSeconds += seconds;
 		this.waitedSeconds += (wasEmpty && isNeeded) ? seconds : 0;
 		this.usedSeconds += Math.max(usedTasks / this.rate.records(),
 				Math.max(usedBytes / this.rate.bytes(), usedCost / this.rate.cost()));
-		if (wasEmpty && available() > 0) {
+		if (wasEmpty && covers(1 + further)) {
 			this.turn = (this.turn + 1) % Math.max(1, this.dispatchers.size());
 		}
 		return this.turn;
@@ -235,10 +287,29 @@ public final class RateLimiter<T> {
 	/** An atomic {@code double}. */
 	private static final class Balance {
 
+		private static final int AVERAGED_TASKS = 16;
+
 		private final AtomicLong bits = new AtomicLong();
 
 		/** The balance after the last fill; guarded by the rate limiter's lock. */
 		private double filled;
+
+		/**
+		 * Volatile; what recent tasks have spent on average. Threads may race to set it.
+		 */
+		private volatile double usual;
+
+		Balance(double usual) {
+			this.usual = usual;
+		}
+
+		void spend(double amount) {
+			add(-amount, Double.MAX_VALUE);
+			double before = this.usual;
+			if (amount != before) {
+				this.usual = (before == 0) ? amount : before + (amount - before) / AVERAGED_TASKS;
+			}
+		}
 
 		/** Adds an amount, and returns how much was used since the last fill. */
 		double fill(double amount, double max) {

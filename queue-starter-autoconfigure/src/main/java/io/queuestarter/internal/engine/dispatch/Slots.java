@@ -93,6 +93,18 @@ final class Slots<T> {
 		return (limiter != null) ? Math.min(available, limiter.available()) : available;
 	}
 
+	/** See {@link RateLimiter#secondsOf}; 0 without a rate. */
+	double secondsOfRate(T task) {
+		RateLimiter<T> limiter = this.rateLimiter;
+		return (limiter != null) ? limiter.secondsOf(task) : 0;
+	}
+
+	/** Whether a batch of so many tasks need not wait for the rate. */
+	boolean hasRateFor(int count) {
+		RateLimiter<T> limiter = this.rateLimiter;
+		return limiter == null || limiter.covers(count);
+	}
+
 	int limit() {
 		return this.limit;
 	}

@@ -1,6 +1,6 @@
 package io.queuestarter.internal.engine.dispatch;
 
-import java.util.LinkedHashMap;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -8,13 +8,15 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 
+import io.queuestarter.internal.engine.dispatch.TenantTurns.Turn;
+
 /**
  * Keeps tenants with waiting tasks in the order in which they get a slot. One instance
  * covers all task queues of the same kind and priority.
  * <p>
  * There are two orders. Usually the tenant with the fewest occupied slots goes first.
- * While the rate limit is the bottleneck, the tenant that has waited longest for a start
- * goes first. The {@link Dispatcher}'s lock guards all state.
+ * While the rate limit is the bottleneck, the tenant with the lowest {@link Turn} goes
+ * first. The {@link Dispatcher}'s lock guards all state.
  */
 /*
  * Tenants with the same number of slots share a bucket. So the cost depends on the number
@@ -23,28 +25,37 @@ import java.util.TreeMap;
  */
 final class TenantOrder<T> {
 
-	/** Tenants by name; the tenant that has waited longest for a start comes first. */
-	private final Map<String, Waiter<T>> byStart = new LinkedHashMap<>();
+	private final Map<String, Waiter<T>> byName = new HashMap<>();
+
+	private final NavigableMap<Turn, Waiter<T>> byTurn = new TreeMap<>();
+
+	private final TenantTurns turns;
 
 	private final NavigableMap<Integer, Bucket<T>> bySlots = new TreeMap<>();
 
+	TenantOrder(TenantTurns turns) {
+		this.turns = turns;
+	}
+
+	int size() {
+		return this.byName.size();
+	}
+
 	boolean isEmpty() {
-		return this.byStart.isEmpty();
+		return this.byName.isEmpty();
 	}
 
 	/**
 	 * Adds waiting tasks of a tenant.
 	 * @param count number of added tasks
 	 * @param inFlight slots that the tenant occupies
-	 * @param turn sequence number of this arrival; ignored if the tenant is waiting
-	 * already
 	 */
-	void add(TenantTasks<T> tasks, int count, int inFlight, long turn) {
-		Waiter<T> waiter = this.byStart.get(tasks.tenant);
+	void add(TenantTasks<T> tasks, int count, int inFlight) {
+		Waiter<T> waiter = this.byName.get(tasks.tenant);
 		if (waiter == null) {
-			waiter = new Waiter<>();
-			waiter.turn = turn;
-			this.byStart.put(tasks.tenant, waiter);
+			waiter = new Waiter<>(this.turns.enter(tasks.tenant));
+			this.byName.put(tasks.tenant, waiter);
+			this.byTurn.put(waiter.turn, waiter);
 			addToBucket(waiter, inFlight);
 		}
 		waiter.queues.add(tasks);
@@ -56,29 +67,39 @@ final class TenantOrder<T> {
 	 * @param isAll whether the tenant has no further waiting task in that queue
 	 */
 	void remove(TenantTasks<T> tasks, int count, boolean isAll) {
-		Waiter<T> waiter = Objects.requireNonNull(this.byStart.get(tasks.tenant));
+		Waiter<T> waiter = Objects.requireNonNull(this.byName.get(tasks.tenant));
 		count(waiter, -count);
 		if (isAll) {
 			waiter.queues.remove(tasks);
 		}
 		if (waiter.queues.isEmpty()) {
-			this.byStart.remove(tasks.tenant);
+			this.byName.remove(tasks.tenant);
+			this.byTurn.remove(waiter.turn);
 			removeFromBucket(waiter);
 		}
 	}
 
-	/** Puts a tenant behind the others, and its queue behind its other queues. */
-	void moveToEnd(TenantTasks<T> tasks, long turn) {
-		Waiter<T> waiter = Objects.requireNonNull(this.byStart.remove(tasks.tenant));
-		this.byStart.put(tasks.tenant, waiter);
-		waiter.turn = turn;
+	/** Gives a tenant its next turn, and puts its queue behind its other queues. */
+	void moveToEnd(TenantTasks<T> tasks) {
+		renewTurn(tasks.tenant);
+		Waiter<T> waiter = Objects.requireNonNull(this.byName.get(tasks.tenant));
 		waiter.queues.remove(tasks);
 		waiter.queues.add(tasks);
 	}
 
+	/** Gives a tenant its next turn, if it waits. */
+	void renewTurn(String tenant) {
+		Waiter<T> waiter = this.byName.get(tenant);
+		if (waiter != null) {
+			this.byTurn.remove(waiter.turn);
+			waiter.turn = this.turns.next(tenant);
+			this.byTurn.put(waiter.turn, waiter);
+		}
+	}
+
 	/** The number of slots of a tenant has changed. */
 	void reorder(String tenant, int inFlight) {
-		Waiter<T> waiter = this.byStart.get(tenant);
+		Waiter<T> waiter = this.byName.get(tenant);
 		if (waiter != null) {
 			removeFromBucket(waiter);
 			addToBucket(waiter, inFlight);
@@ -121,11 +142,11 @@ final class TenantOrder<T> {
 	}
 
 	/**
-	 * The next tasks of the tenant that has waited longest, among the tenants with fewer
-	 * than {@code bound} slots. Such a tenant must exist.
+	 * The next tasks of the tenant whose turn it is, among the tenants with fewer than
+	 * {@code bound} slots. Such a tenant must exist.
 	 */
-	TenantTasks<T> nextByStart(int bound) {
-		return this.byStart.values()
+	TenantTasks<T> nextByTurn(int bound) {
+		return this.byTurn.values()
 			.stream()
 			.filter((waiter) -> waiter.inFlight < bound)
 			.findFirst()
@@ -146,18 +167,17 @@ final class TenantOrder<T> {
 		return sum;
 	}
 
-	/** A number that is lower if a waiting tenant has waited longer for a start. */
-	long turnOf(String tenant) {
-		return Objects.requireNonNull(this.byStart.get(tenant)).turn;
+	Turn turnOf(String tenant) {
+		return Objects.requireNonNull(this.byName.get(tenant)).turn;
 	}
 
 	int waiting(String tenant) {
-		Waiter<T> waiter = this.byStart.get(tenant);
+		Waiter<T> waiter = this.byName.get(tenant);
 		return (waiter != null) ? waiter.tasks : 0;
 	}
 
 	Set<TenantTasks<T>> tasksOf(String tenant) {
-		Waiter<T> waiter = this.byStart.get(tenant);
+		Waiter<T> waiter = this.byName.get(tenant);
 		return (waiter != null) ? waiter.queues : Set.of();
 	}
 
@@ -167,12 +187,15 @@ final class TenantOrder<T> {
 		/** Its tasks by queue, the next first. */
 		private final Set<TenantTasks<T>> queues = new LinkedHashSet<>(2);
 
-		/** Sequence number of the tenant's last start, or of its arrival. */
-		private long turn;
+		private Turn turn;
 
 		private int inFlight;
 
 		private int tasks;
+
+		Waiter(Turn turn) {
+			this.turn = turn;
+		}
 
 		TenantTasks<T> next() {
 			return this.queues.iterator().next();

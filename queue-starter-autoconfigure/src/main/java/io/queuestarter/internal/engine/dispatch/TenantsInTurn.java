@@ -64,11 +64,8 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 	/** The order of the waiting tenants in each category. Paused queues are left out. */
 	private final Map<QueueCategory, TenantOrder<T>> orders = new LinkedHashMap<>();
 
-	/**
-	 * A sequence number for arrivals and starts. It breaks ties between tenants of
-	 * different categories, so that they take turns.
-	 */
-	private long turns;
+	/** Shared by all categories, so that their tenants take turns, too. */
+	private final TenantTurns turns = new TenantTurns();
 
 	/** Set from the choice of a queue until its task is taken. */
 	private @Nullable TenantTasks<T> chosen;
@@ -200,6 +197,9 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 	void refund(T task) {
 		String tenant = tenantOf(task);
 		this.tenantSlots.change(tenant, 0, -1);
+		if (this.turns.refund(tenant, this.slots.secondsOfRate(task))) {
+			this.orders.values().forEach((order) -> order.renewTurn(tenant));
+		}
 		if (this.gate != null) {
 			this.gate.refund(task);
 			if (this.held.contains(tenant)) {
@@ -256,6 +256,7 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 	/** Call it several times a second. */
 	void update() {
 		this.tenantSlots.updateReserve();
+		this.turns.forget(this.orders.isEmpty() && !this.slots.isRateScarcer());
 		this.silent.update(this::hasWaiting, this.tenancy.nanoTime().getAsLong()).forEach(this::sortIfSilenced);
 	}
 
@@ -398,9 +399,9 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 			return;
 		}
 		QueueCategory category = QueueCategory.of(tenantTasks.queue);
-		TenantOrder<T> order = this.orders.computeIfAbsent(category, (same) -> new TenantOrder<>());
+		TenantOrder<T> order = this.orders.computeIfAbsent(category, (same) -> new TenantOrder<>(this.turns));
 		if (change > 0) {
-			order.add(tenantTasks, change, slotsOf(tenantTasks.tenant), this.turns++);
+			order.add(tenantTasks, change, slotsOf(tenantTasks.tenant));
 		}
 		else {
 			order.remove(tenantTasks, -change, removesAll);
@@ -502,18 +503,18 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 
 	/**
 	 * Chooses the next tenant, and returns its queue. While the rate limit is the
-	 * bottleneck, tenants take turns by starts, because a quick tenant would always have
-	 * the fewest slots and use up the rate.
+	 * bottleneck, tenants share that rate, because a quick tenant would always have the
+	 * fewest slots and use it up.
 	 */
 	private @Nullable TaskQueue<T> choose(Predicate<TaskQueue<T>> isEligible) {
-		boolean isByStart = this.slots.isRateScarcer();
+		boolean isByTurn = this.slots.isRateScarcer();
 		int bound = bound();
 		int lowestRank = lowestRank(bound);
 		TenantTasks<T> best = null;
 		for (TenantOrder<T> order : this.orders.values()) {
 			if (order.fewestSlots() < bound) {
-				TenantTasks<T> next = isByStart ? order.nextByStart(bound) : order.nextBySlots();
-				if (next.queue.rank >= lowestRank && (best == null || isBetter(next, best, isByStart))
+				TenantTasks<T> next = isByTurn ? order.nextByTurn(bound) : order.nextBySlots();
+				if (next.queue.rank >= lowestRank && (best == null || isBetter(next, best, isByTurn))
 						&& isEligible.test(next.queue)) {
 					best = next;
 				}
@@ -525,15 +526,16 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 
 	/**
 	 * Whether the next tenant of one category goes before that of another. Rank and
-	 * yielding decide first, then the fewer slots unless {@code isByStart}, and then the
-	 * longer wait.
+	 * yielding decide first, then the fewer slots unless {@code isByTurn}, and then the
+	 * turn.
 	 */
-	private boolean isBetter(TenantTasks<T> one, TenantTasks<T> other, boolean isByStart) {
+	private boolean isBetter(TenantTasks<T> one, TenantTasks<T> other, boolean isByTurn) {
 		if (goesBefore(one.queue, other.queue) || goesBefore(other.queue, one.queue)) {
 			return goesBefore(one.queue, other.queue);
 		}
-		int more = isByStart ? 0 : this.tenantSlots.inFlight(one.tenant) - this.tenantSlots.inFlight(other.tenant);
-		return (more != 0) ? more < 0 : orderOf(one).turnOf(one.tenant) < orderOf(other).turnOf(other.tenant);
+		int more = isByTurn ? 0 : this.tenantSlots.inFlight(one.tenant) - this.tenantSlots.inFlight(other.tenant);
+		return (more != 0) ? more < 0
+				: orderOf(one).turnOf(one.tenant).compareTo(orderOf(other).turnOf(other.tenant)) < 0;
 	}
 
 	private TenantOrder<T> orderOf(TenantTasks<T> tenantTasks) {
@@ -544,7 +546,7 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 	T take(TaskQueue<T> queue) {
 		TenantTasks<T> tenantTasks = Objects.requireNonNull(this.chosen);
 		this.chosen = null;
-		orderOf(tenantTasks).moveToEnd(tenantTasks, this.turns++);
+		takeTurn(tenantTasks);
 		Map<String, TenantTasks<T>> ofQueue = contentOf(queue).byTenant;
 		ofQueue.remove(tenantTasks.tenant);
 		ofQueue.put(tenantTasks.tenant, tenantTasks);
@@ -552,6 +554,14 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 		this.wasTakenHeld = tenantTasks.wasHeld;
 		removed(tenantTasks, 1);
 		return task;
+	}
+
+	private void takeTurn(TenantTasks<T> tenantTasks) {
+		double seconds = this.slots.isRateScarcer() ? this.slots.secondsOfRate(tenantTasks.tasks.element()) : 0;
+		TenantOrder<T> order = orderOf(tenantTasks);
+		this.turns.take(tenantTasks.tenant, order.turnOf(tenantTasks.tenant), seconds,
+				(seconds > 0) ? this.orders.values().stream().mapToInt(TenantOrder::size).sum() : 1);
+		order.moveToEnd(tenantTasks);
 	}
 
 	/**

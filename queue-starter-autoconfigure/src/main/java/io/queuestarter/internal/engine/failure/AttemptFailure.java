@@ -31,6 +31,11 @@ public record AttemptFailure(Kind kind, DeadLetterReason reason, Throwable error
 		return this.kind == Kind.REJECTED || this.kind == Kind.DELAYED;
 	}
 
+	/** Whether the service may be down: it is unreachable, or does not answer in time. */
+	public boolean isOutage() {
+		return this.kind == Kind.OUTAGE || this.kind == Kind.TIMEOUT;
+	}
+
 	/** Whether a service or resource had no capacity for the record. */
 	public boolean isRefusal() {
 		return this.kind == Kind.SERVICE_BUSY || this.kind == Kind.RESOURCE_BUSY;
@@ -76,7 +81,9 @@ public record AttemptFailure(Kind kind, DeadLetterReason reason, Throwable error
 		/** The exception looks like an outage. */
 		OUTAGE,
 
-		/** The attempt has exceeded the queue's timeout. */
+		/**
+		 * The attempt has exceeded the queue's timeout, which also counts as an outage.
+		 */
 		TIMEOUT,
 
 		/** Any other exception. */

@@ -14,19 +14,17 @@ import io.queuestarter.internal.engine.outage.Scope;
  * @param state health of the service
  * @param scope the records that share the service: a lane, tenant or circuit key
  * @param timeoutCause why the attempt has timed out, or {@code null} if it has not
- * @param downFor time for which several records have failed with outage exceptions, and
- * none has succeeded; zero if the queue cannot pause
- * @param hangingKeys number of keys of an ordered queue whose records have timed out
- * since the last success; zero if the queue cannot pause
+ * @param downFor time for which several records have met an outage, and none has
+ * succeeded; zero if the queue cannot pause
  * @param keys what is known about failing keys, or {@code null} unless the queue pauses
  * for them and the exception is an ordinary one
  */
-public record Evidence(State state, Scope scope, @Nullable TimeoutCause timeoutCause, Duration downFor, int hangingKeys,
+public record Evidence(State state, Scope scope, @Nullable TimeoutCause timeoutCause, Duration downFor,
 		@Nullable Keys keys) {
 
 	/** The evidence for a record that a busy service or resource has refused. */
 	public static Evidence busyFor(Scope scope) {
-		return new Evidence(State.WELL, scope, null, Duration.ZERO, 0, null);
+		return new Evidence(State.WELL, scope, null, Duration.ZERO, null);
 	}
 
 	/**
@@ -61,9 +59,6 @@ public record Evidence(State state, Scope scope, @Nullable TimeoutCause timeoutC
 
 		/** Its calls became slower and slower, and now all time out. */
 		OVERLOADED,
-
-		/** Many of its records time out, although others succeed. */
-		HANGS_FOR_SOME,
 
 		/** Nothing indicates a problem of the service. */
 		WELL

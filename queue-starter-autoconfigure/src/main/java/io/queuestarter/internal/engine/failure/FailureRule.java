@@ -16,10 +16,10 @@ import io.queuestarter.internal.engine.outage.Scope;
  * The aim is that no record is dead-lettered for a failure of its service.
  * <p>
  * With 10 attempts and a {@code giveUpAfter} of an hour, an ordinary exception
- * dead-letters the record at its tenth failure, and an outage exception only after the
- * hour. Failures do not count while the service is busy, overloaded or paused. In an
- * ordered queue, a limit may count only if it is set; see {@link Holding}. The guide's
- * page "Failures in detail" shows the rule as a picture. <em>Immutable.</em>
+ * dead-letters the record at its tenth failure, and an outage exception or a timeout only
+ * after the hour. Failures do not count while the service is busy, overloaded or paused.
+ * In an ordered queue, a limit may count only if it is set; see {@link Holding}. The
+ * guide's page "Failures in detail" shows the rule as a picture. <em>Immutable.</em>
  *
  * @param maxAttempts attempts before a record is dead-lettered
  * @param giveUpAfter minimum time that a record is retried if its failures look like an
@@ -39,12 +39,6 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 
 	/** As many as other queues allow by default. */
 	private static final int FAILURES_UNTIL_HELD = 10;
-
-	/**
-	 * If so many keys of an ordered queue hang at once, their service is assumed to be
-	 * down.
-	 */
-	private static final int HANGING_KEYS = 5;
 
 	public FailureClassifier classifier() {
 		return new FailureClassifier(this.exceptions);
@@ -67,9 +61,9 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 		if (history.isInFailedBatch()) {
 			return new Decision(Action.RETRY, Count.NO_ATTEMPT, lowersLimit, "not counted: its whole batch has failed");
 		}
-		Count count = countOf(failure.kind(), evidence.state());
+		Count count = countOf(failure, history, evidence.state());
 		// A merged letter keeps the default limits, so that its job ends. So does a
-		// timeout if attempts are limited, because a partial outage is only a guess.
+		// timeout if attempts are limited, because the record itself may hang.
 		boolean isLimitedTimeout = failure.kind() == Kind.TIMEOUT && this.holding.limitsAttempts();
 		Holding limits = (history.isMerged() || isLimitedTimeout) ? Holding.OFF : this.holding;
 		String finalReason = reasonNotToRetry(failure, evidence.state(), limits);
@@ -108,12 +102,12 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 				: new Decision(Action.KEEP, count, lowersLimit, NO_DEAD_LETTER_TOPIC);
 	}
 
-	private static Count countOf(Kind kind, State state) {
-		return switch (state) {
-			case NOTHING_READABLE, PAUSED, MAY_PAUSE, WAS_PAUSED, OVERLOADED -> Count.NOT_COUNTED;
-			case HANGS_FOR_SOME -> Count.AS_OUTAGE;
-			case WELL -> (kind == Kind.OUTAGE) ? Count.AS_OUTAGE : Count.AS_FAULT;
-		};
+	/** A merged letter does not wait for the end of an outage. */
+	private static Count countOf(AttemptFailure failure, RecordHistory history, State state) {
+		if (state != State.WELL) {
+			return Count.NOT_COUNTED;
+		}
+		return (failure.isOutage() && !history.isMerged()) ? Count.AS_OUTAGE : Count.AS_FAULT;
 	}
 
 	/**
@@ -155,7 +149,6 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 			case PAUSED, WAS_PAUSED -> "not counted: it ran during an outage pause";
 			case MAY_PAUSE -> "not counted: the other records fail, too";
 			case OVERLOADED -> "not counted: the service is overloaded";
-			case HANGS_FOR_SOME -> "counted as an outage: many records time out";
 			case WELL -> (count == Count.AS_OUTAGE) ? "counted as an outage" : "counted towards retry.max-attempts";
 		};
 	}
@@ -163,12 +156,11 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 	/**
 	 * Whether the service is down although its circuit breaker is closed. With few
 	 * records or keys, too few fail in a row to open the breaker. So it is enough that
-	 * five keys hang, or that several records have met an outage for half of {@code
+	 * several records have met an outage for half of {@code
 	 * giveUpAfter} while none has succeeded.
 	 */
 	private boolean doAllFail(Evidence evidence) {
-		return evidence.hangingKeys() >= HANGING_KEYS
-				|| (!this.giveUpAfter.isZero() && evidence.downFor().compareTo(this.giveUpAfter.dividedBy(2)) >= 0);
+		return !this.giveUpAfter.isZero() && evidence.downFor().compareTo(this.giveUpAfter.dividedBy(2)) >= 0;
 	}
 
 	/**

@@ -1,9 +1,9 @@
 package io.queuestarter.internal.engine.outage;
 
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
@@ -21,10 +21,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Circuit {
 
-	/** Orders circuits by their creation. */
-	public static final Comparator<Circuit> OLDEST_FIRST = Comparator.comparing(Circuit::pauseOfAll,
-			OutagePause.OLDEST_FIRST);
-
 	private final @Nullable String key;
 
 	private final PauseContext context;
@@ -35,7 +31,9 @@ public final class Circuit {
 
 	private final BooleanSupplier pausesTenants;
 
-	private final PartialOutage partialOutage;
+	private final AtomicLong starts = new AtomicLong();
+
+	private final RefusedRecords refusedRecords = new RefusedRecords();
 
 	private final FailingKeys failingKeys = new FailingKeys();
 
@@ -46,7 +44,6 @@ public final class Circuit {
 		this.ofAll = new OutagePause(name, breaker, context);
 		this.ofTenants = new TenantPauses(this.ofAll);
 		this.pausesTenants = pausesTenants;
-		this.partialOutage = new PartialOutage(this.ofAll, context.time());
 	}
 
 	/** Its circuit key, or null for the common circuit. */
@@ -94,6 +91,7 @@ public final class Circuit {
 
 	/** Reports a successful attempt. */
 	public void succeeded(@Nullable String tenant, long startedNanos, long nowNanos) {
+		this.refusedRecords.succeeded();
 		this.ofAll.succeeded(this.pausesTenants.getAsBoolean() ? tenant : null, startedNanos, nowNanos);
 		OutagePause own = this.ofTenants.find(tenant);
 		if (own != null) {
@@ -116,6 +114,19 @@ public final class Circuit {
 			if (own != null) {
 				own.failed(call.forTenant(), traffic, List::of, (other) -> false);
 			}
+		}
+	}
+
+	/**
+	 * Reports a refusal for which a service has named a delay. Once it has refused many
+	 * records, and no call runs that could still succeed, the circuit pauses for that
+	 * delay. A delay of up to a second is left to the lower limit, because a pause would
+	 * last longer.
+	 */
+	public void refused(Throwable error, boolean isFirstOfRecord, Duration delay, Traffic traffic) {
+		if (this.refusedRecords.add(isFirstOfRecord) && delay.toNanos() > OutagePause.TRIAL_INTERVAL_NANOS
+				&& (isPaused() || traffic.runningSince(this.context.time().nanoTime(), null) == 0)) {
+			this.ofAll.pauseFor(delay, error);
 		}
 	}
 
@@ -173,9 +184,12 @@ public final class Circuit {
 				: List.of();
 	}
 
-	/** Detects that many records time out, although others succeed. */
-	public PartialOutage partialOutage() {
-		return this.partialOutage;
+	/**
+	 * Numbers the first start of a record, from 1 on. Only failing keys need different
+	 * numbers, so other queues share no counter.
+	 */
+	public long nextStartNumber() {
+		return pausesForKeys() ? this.starts.incrementAndGet() : 1;
 	}
 
 	/**

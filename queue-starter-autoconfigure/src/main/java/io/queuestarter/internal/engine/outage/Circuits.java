@@ -2,7 +2,6 @@ package io.queuestarter.internal.engine.outage;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -123,6 +122,11 @@ public final class Circuits {
 	private Circuit create(@Nullable String key, boolean isTenant) {
 		String name = (key != null) ? this.settings.name() + "." + key : this.settings.name();
 		return new Circuit(name, breaker(name, isTenant), key, this.context, this::hasNoKeys);
+	}
+
+	/** Whether the circuit key in the name of a breaker is also a tenant. */
+	public boolean namesTenant(String breaker) {
+		return !breaker.equals(this.created.getOrDefault(breaker, breaker));
 	}
 
 	/**
@@ -324,14 +328,6 @@ public final class Circuits {
 				.isPresent())
 			.map((name) -> this.created.getOrDefault(name, name))
 			.forEach(this.registry::remove);
-	}
-
-	/**
-	 * The start of each current partial outage, in which many records of a circuit time
-	 * out while others succeed.
-	 */
-	public Stream<Instant> partialOutages() {
-		return all().flatMap((circuit) -> Stream.ofNullable(circuit.partialOutage().since()));
 	}
 
 	/**

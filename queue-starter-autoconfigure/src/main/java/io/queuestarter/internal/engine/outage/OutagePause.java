@@ -1,5 +1,6 @@
 package io.queuestarter.internal.engine.outage;
 
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -83,6 +84,9 @@ public final class OutagePause {
 	 * Time of the last attempt permitted during a pause, or of the start of the pause.
 	 */
 	private final AtomicLong lastTrial = new AtomicLong();
+
+	/** Volatile; the end of the delay that the service has asked for, or null. */
+	private volatile @Nullable Long quietUntilNanos;
 
 	/**
 	 * Volatile; whether the last pause was ended by a tenant that had not failed in it.
@@ -210,12 +214,20 @@ public final class OutagePause {
 
 	/** Whether a trial may start now. */
 	public boolean isTrialDue() {
-		return this.time.nanoTime() - this.lastTrial.get() >= TRIAL_INTERVAL_NANOS && !isForced();
+		return dueNanos() >= 0 && !isForced();
+	}
+
+	/** For how long a trial has been due; negative until then. */
+	private long dueNanos() {
+		long now = this.time.nanoTime();
+		Long quietUntil = this.quietUntilNanos;
+		return Math.min(now - this.lastTrial.get() - TRIAL_INTERVAL_NANOS,
+				(quietUntil != null) ? now - quietUntil : Long.MAX_VALUE);
 	}
 
 	/** Whether a trial has been due for a whole interval. */
 	public boolean isTrialOverdue() {
-		return this.time.nanoTime() - this.lastTrial.get() >= 2 * TRIAL_INTERVAL_NANOS;
+		return dueNanos() >= TRIAL_INTERVAL_NANOS;
 	}
 
 	/**
@@ -251,6 +263,9 @@ public final class OutagePause {
 	void succeeded(@Nullable String ofTenant, long startedNanos, long nowNanos) {
 		this.lastUsed = nowNanos;
 		this.withoutSuccess.reset();
+		if (this.quietUntilNanos != null) {
+			this.quietUntilNanos = null;
+		}
 		if (!followBreaker()) {
 			if (this.lastError != null) {
 				this.lastError = null;
@@ -366,6 +381,16 @@ public final class OutagePause {
 		followBreaker();
 	}
 
+	/** Starts or continues a pause, and permits no trial for a time. */
+	void pauseFor(Duration delay, Throwable error) {
+		pause(error);
+		if (isPaused()) {
+			long until = this.time.nanoTime() + delay.toNanos();
+			Long before = this.quietUntilNanos;
+			this.quietUntilNanos = (before != null && before - until > 0) ? before : until;
+		}
+	}
+
 	/**
 	 * Permits the next trial at once, because the last trial did not reach the service.
 	 */
@@ -447,6 +472,7 @@ public final class OutagePause {
 				this.row.paused();
 			}
 			else {
+				this.quietUntilNanos = null;
 				this.row.end();
 			}
 		}

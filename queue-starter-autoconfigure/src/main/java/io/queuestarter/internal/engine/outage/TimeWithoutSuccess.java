@@ -6,9 +6,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Detects an outage in a queue with few records or keys, whose circuit breaker never sees
  * enough first attempts to open. Since the last success or pause, it measures for how
- * long records have failed with outage exceptions, and counts the records that have timed
- * out. One failing record alone does not count, because it may be a bad record.
- * <em>Thread-safe.</em>
+ * long records have met an outage. One failing record alone does not count, because it
+ * may be a bad record. <em>Thread-safe.</em>
  */
 public final class TimeWithoutSuccess {
 
@@ -24,13 +23,7 @@ public final class TimeWithoutSuccess {
 	@GuardedBy("this")
 	private boolean hasSeveral;
 
-	/**
-	 * Number of records whose first attempt timed out. Volatile, so that a success needs
-	 * no lock.
-	 */
-	private volatile int unanswered;
-
-	/** Notes a failure with an outage exception. */
+	/** Notes an outage exception or a timeout. */
 	public synchronized void failed(Object recordId, long nowNanos) {
 		if (this.first == null) {
 			this.first = recordId;
@@ -55,20 +48,8 @@ public final class TimeWithoutSuccess {
 		}
 	}
 
-	/** Changes the number of records whose first attempt timed out. */
-	public synchronized void addUnanswered(int change) {
-		this.unanswered = Math.max(0, this.unanswered + change);
-	}
-
-	public int unanswered() {
-		return this.unanswered;
-	}
-
 	/** Starts over, after a success or when a pause starts or ends. */
 	void reset() {
-		if (this.unanswered != 0) {
-			this.unanswered = 0;
-		}
 		if (this.first != null) {
 			this.first = null;
 		}

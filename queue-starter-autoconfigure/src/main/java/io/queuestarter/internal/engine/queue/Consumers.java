@@ -430,7 +430,7 @@ public final class Consumers implements ConsumerHost {
 
 	@Override
 	public void holdsRecords() {
-		this.lanes.engines().forEach(LaneEngine::markBusy);
+		this.lanes.engines().forEach(LaneEngine::keepBusy);
 	}
 
 	/**

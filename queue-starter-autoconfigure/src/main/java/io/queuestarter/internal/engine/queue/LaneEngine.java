@@ -294,9 +294,14 @@ public final class LaneEngine {
 		this.workers.execute(() -> runIn(group, worker));
 	}
 
-	/** Notes that the lane may have records, which need its periodic checks. */
+	/** Notes that the lane has a record, which needs its periodic checks. */
 	void markBusy() {
 		this.timer.markBusy();
+	}
+
+	/** Notes that the queue holds records, which may belong to this lane. */
+	void keepBusy() {
+		this.timer.keepBusy();
 	}
 
 	/**
@@ -427,7 +432,7 @@ public final class LaneEngine {
 		return this.stuckHandlers;
 	}
 
-	Circuits circuits() {
+	public Circuits circuits() {
 		return this.circuits;
 	}
 

@@ -223,12 +223,12 @@ public final class QueueFigures {
 		return this.lanes.engines().stream().flatMap((engine) -> engine.circuits().states().stream()).toList();
 	}
 
-	/**
-	 * The start of each partial outage, in which many records of a circuit breaker time
-	 * out while others succeed.
-	 */
+	/** For each lane in which many records keep timing out, since when they do. */
 	public List<Instant> partialOutages() {
-		return this.lanes.engines().stream().flatMap((engine) -> engine.circuits().partialOutages()).toList();
+		return this.lanes.engines()
+			.stream()
+			.flatMap((engine) -> Stream.ofNullable(engine.parkedRecords().retrySlots().manyHangSince()))
+			.toList();
 	}
 
 	/** The circuit breakers that are paused after many keys have failed in a row. */

@@ -167,17 +167,20 @@ public final class QueueLanes {
 		LaneSettings lanes = this.settings.lanes();
 		return new LaneSorter(lanes.rules(), this.engines.stream().map(LaneEngine::dispatcher).toList(),
 				this.settings.properties().zone().own() != null,
-				this.headers.isEmpty() ? this.admission::admits : this::checkAndAdmit);
+				(this.headers.isEmpty() && this.engines.size() == 1) ? this.admission::admits : this::admits);
 	}
 
 	/**
-	 * Notes whether a record has the expected headers, and returns whether it may run
-	 * now. A missing one does not affect the answer.
+	 * Wakes the lane of a record, notes whether the record has the expected headers, and
+	 * returns whether it may run now. A missing header does not affect the answer.
 	 */
-	private boolean checkAndAdmit(Delivery delivery) {
-		ConsumerRecord<byte[], byte[]> record = delivery.record();
-		if (record != null && delivery.context().isServed()) {
-			this.headersOfLanes.get(delivery.context().index()).forEach((header) -> header.observe(record));
+	public boolean admits(Delivery delivery) {
+		if (delivery.context().isServed()) {
+			this.engines.get(delivery.context().index()).markBusy();
+			ConsumerRecord<byte[], byte[]> record = delivery.record();
+			if (record != null) {
+				this.headersOfLanes.get(delivery.context().index()).forEach((header) -> header.observe(record));
+			}
 		}
 		return this.admission.admits(delivery);
 	}
@@ -232,6 +235,8 @@ public final class QueueLanes {
 	void start() {
 		this.run.incrementAndGet();
 		this.admission.reset();
+		// The first lane also handles the records of lanes that are not served here.
+		this.engines.getFirst().markBusy();
 		this.engines.forEach(LaneEngine::start);
 	}
 

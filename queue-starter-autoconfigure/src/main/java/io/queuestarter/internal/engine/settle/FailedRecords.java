@@ -174,6 +174,9 @@ record FailedRecords(Backoff backoff, RetryBudget budget, ParkedRecords parkedRe
 		if (delivery.park(DeliveryState.DECIDING, reason,
 				(reason == WaitReason.OUTAGE) ? Delivery.NOT_KNOWN : this.time.nanoTime() + delay.toNanos())) {
 			this.outcomes.retried();
+			if (failure.kind() == Kind.TIMEOUT) {
+				this.parkedRecords.retrySlots().timedOut(delivery);
+			}
 			if (reason == WaitReason.OUTAGE) {
 				this.parkedRecords.inOutage().hold(delivery, attempt.outagePause());
 			}

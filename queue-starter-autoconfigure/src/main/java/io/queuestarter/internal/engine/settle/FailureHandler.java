@@ -94,9 +94,6 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 	void timedOut(Attempt attempt, TimeoutException timeout, boolean isUnsent) {
 		long now = this.time.nanoTime();
 		RecordHistory history = historyOf(attempt, attempt.isInSharedCall(), now);
-		if (history.isInFailedBatch()) {
-			ServiceHealth.mayHang(attempt);
-		}
 		handle(attempt, this.rule.classifier().classifyTimeout(timeout, isUnsent, history), history, now);
 	}
 
@@ -141,10 +138,13 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 		Evidence evidence = this.health.failed(attempt, failure, history, repeatsBatches(), nowNanos);
 		Decision decision = this.rule.decide(failure, history, evidence, this.failedRecords.canDeadLetter(attempt));
 
+		boolean isFirstRefusal = !attempt.delivery().failedAttempts().wasRefused()
+				&& attempt.delivery().history().attempts() == 0;
 		addToRecord(attempt, failure, history, decision, nowNanos);
 		Duration asked = delayOfService(attempt, failure);
 		if (asked != null && asked.isPositive()) {
-			this.refusals.holdTenant(attempt, evidence.scope(), FailedRecords.withinBusyLimits(asked), nowNanos);
+			this.refusals.hold(attempt, failure.error(), evidence.scope(), FailedRecords.withinBusyLimits(asked),
+					isFirstRefusal, nowNanos);
 		}
 		if (decision.lowersLimit()) {
 			lowerLimit(attempt, failure, evidence, nowNanos);
@@ -158,7 +158,7 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 		String description = describe(attempt, failure, history)
 				+ FailedRecords.cureOf(attempt, failure).map(". "::concat).orElse("");
 		if ((decision.action() == Action.DEAD_LETTER || decision.action() == Action.KEEP) && !history.isMerged()) {
-			this.health.givenUp(attempt, failure, nowNanos);
+			this.health.givenUp(attempt, failure);
 		}
 		switch (decision.action()) {
 			case RETRY, PAUSE -> this.failedRecords.retry(attempt, failure, description);

@@ -72,12 +72,7 @@ public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeA
 		// call is cancelled, or a slow record would never finish.
 		Predicate<Attempt> isSlow = (attempt) -> attempt.isHalfOver(this.time.nanoTime()) && !delivery.hasFailedMove();
 		return intervene(delivery, true, isSlow, blocking.error(), () -> {
-			Attempt last = delivery.attempt();
-			// The slow attempt can no longer time out, which must not be taken for a
-			// recovery of its service.
-			if (last != null && !delivery.hasFailed()) {
-				ServiceHealth.mayHang(last);
-			}
+
 			// A dead letter is not read back for a retry, so it needs no retry state.
 			if (!destination.kind().isRead()) {
 				return publish(delivery, destination, blocking);

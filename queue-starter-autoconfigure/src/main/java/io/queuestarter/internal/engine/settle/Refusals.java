@@ -88,16 +88,18 @@ final class Refusals {
 	/**
 	 * Starts no record of the refused tenant for the delay that its service has asked
 	 * for. With circuit keys, its records for other services continue, and a service that
-	 * refuses many tenants is left to the limit of its key.
+	 * refuses many tenants is left to the limit of its key. Without tenants, the circuit
+	 * decides.
 	 * @param concerned the result of {@link #count}
+	 * @param isFirst whether the record was never refused before
 	 */
-	void holdTenant(Attempt attempt, Scope concerned, Duration delay, long nowNanos) {
+	void hold(Attempt attempt, Throwable error, Scope concerned, Duration delay, boolean isFirst, long nowNanos) {
 		TenantDelays tenants = this.delays;
-		if (tenants == null) {
-			return;
-		}
 		ScopeId scope = narrowestScopeOf(attempt);
-		if (scope.wholeTenant() != null) {
+		if (tenants == null) {
+			attempt.circuit().refused(error, isFirst, delay, new DispatchedTraffic(this.dispatcher, attempt.circuit()));
+		}
+		else if (scope.wholeTenant() != null) {
 			tenants.holdFor(attempt.delivery().tenant(), delay);
 		}
 		else if (concerned == Scope.TENANT) {

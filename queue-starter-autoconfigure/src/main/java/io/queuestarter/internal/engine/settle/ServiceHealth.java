@@ -14,7 +14,6 @@ import io.queuestarter.internal.engine.delivery.FailedAttempts;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.SharedCall;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
-import io.queuestarter.internal.engine.dispatch.Obstacle;
 import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
 import io.queuestarter.internal.engine.dispatch.limit.TimeoutCause;
 import io.queuestarter.internal.engine.failure.AttemptFailure;
@@ -25,11 +24,8 @@ import io.queuestarter.internal.engine.failure.Holding;
 import io.queuestarter.internal.engine.failure.RecordHistory;
 import io.queuestarter.internal.engine.outage.Circuit;
 import io.queuestarter.internal.engine.outage.FailedCall;
-import io.queuestarter.internal.engine.outage.PartialOutage;
 import io.queuestarter.internal.engine.outage.RecordStart;
 import io.queuestarter.internal.engine.outage.Scope;
-import io.queuestarter.internal.engine.outage.TimeWithoutSuccess;
-import io.queuestarter.internal.engine.outage.TimeoutShare;
 import io.queuestarter.internal.engine.outage.Traffic;
 
 /**
@@ -41,17 +37,11 @@ import io.queuestarter.internal.engine.outage.Traffic;
  */
 /*
  * Each scope keeps its own outcomes. The lane's are in the ConcurrencyLimit, those of a
- * circuit key in its Circuit, and those of a tenant in its TimeoutShare and in Refusals.
+ * circuit key in its Circuit, and those of a tenant in its pause and in Refusals.
  * Resilience4j opens a breaker by itself, so a pause can also begin while a failure is
  * noted.
  */
 final class ServiceHealth {
-
-	/**
-	 * A timeout counts this many times if the previous record of its key hung, too,
-	 * because the records that wait for the key cannot time out.
-	 */
-	private static final int SAME_KEY_WEIGHT = 3;
 
 	private final Dispatcher<Delivery> dispatcher;
 
@@ -62,8 +52,6 @@ final class ServiceHealth {
 	private final Throttling throttling;
 
 	private final ReadableTopics readableTopics = new ReadableTopics();
-
-	private final HangingKeys hangingOrderKeys = new HangingKeys();
 
 	/** The batches that were refused or have met an outage since the last success. */
 	private final AtomicInteger failedBatches = new AtomicInteger();
@@ -103,13 +91,6 @@ final class ServiceHealth {
 		}
 		this.throttling.succeeded(attempt);
 		this.refusals.succeeded(attempt);
-		if (delivery.hasFailed() && delivery.failedAttempts().hasTimedOut()) {
-			PartialOutage outage = attempt.circuit().partialOutage();
-			outage.ofAll().recovered(delivery.startNumber());
-			if (delivery.tenantOrNull() != null) {
-				outage.of(delivery.tenant()).recovered(delivery.tenantStartNumber());
-			}
-		}
 	}
 
 	/** Whether the success of an attempt must neither prevent nor end a pause. */
@@ -122,22 +103,12 @@ final class ServiceHealth {
 	 * dropped.
 	 */
 	void filtered(Attempt attempt) {
-		attempt.circuit().partialOutage().notCalled(attempt.delivery().tenantOrNull());
 		this.refusals.endedOtherwise(attempt);
 	}
 
 	/** The queue has cancelled an attempt, on which the service may still work. */
-	void cancelled(Attempt attempt) {
+	void cancelled() {
 		this.concurrencyLimit.cancelled();
-		mayHang(attempt);
-	}
-
-	/**
-	 * Notes that a slow attempt was moved or cancelled, or timed out in a batch. It does
-	 * not count as a timeout, but must not count as a sign of recovery either.
-	 */
-	static void mayHang(Attempt attempt) {
-		attempt.circuit().partialOutage().mayHang(attempt.delivery().tenantOrNull());
 	}
 
 	/**
@@ -173,7 +144,7 @@ final class ServiceHealth {
 		// Otherwise, a merged dead letter or a record of a failed batch counts only
 		// towards an overload.
 		if (history.isMerged() || history.isInFailedBatch()) {
-			return new Evidence(stateOfLane(cause), Scope.LANE, cause, Duration.ZERO, 0, null);
+			return new Evidence(stateOfLane(cause), Scope.LANE, cause, Duration.ZERO, null);
 		}
 		// Throttling counts as an outage, and so do refusals after ten minutes. Both
 		// still concern only their tenant or circuit key.
@@ -182,22 +153,13 @@ final class ServiceHealth {
 		Scope scope = (isRefused && !earlier.isHeld()) ? this.refusals.count(attempt, nowNanos) : Scope.LANE;
 		Circuit circuit = attempt.circuit();
 		noteInBreaker(attempt, failure, nowNanos);
-		if (failure.kind() == Kind.UNREADABLE) {
-			circuit.partialOutage().notCalled(attempt.delivery().tenantOrNull());
-		}
 		if (countsForKeys(attempt, failure) && !earlier.hasFault()) {
 			Delivery delivery = attempt.delivery();
 			circuit.keyFailed(Objects.requireNonNullElse(delivery.orderKey(), delivery.source()), startOf(delivery),
 					attempt.startedNanos(), nowNanos);
 		}
-		if (failure.kind() == Kind.TIMEOUT) {
-			noteInTimeoutShares(attempt, nowNanos);
-		}
-		if (failure.kind() == Kind.OUTAGE && mayPauseAll(attempt) && !(earlier.isHeld() && failsAlone(attempt))) {
+		if (failure.isOutage() && mayPauseAll(attempt) && !(earlier.isHeld() && failsAlone(attempt))) {
 			circuit.pauseOfAll().withoutSuccess().failed(idOf(attempt), circuit.workingNanos(null, nowNanos));
-		}
-		if (failure.kind() == Kind.TIMEOUT && mayPauseAll(attempt)) {
-			noteUnanswered(attempt, nowNanos);
 		}
 		return evidence(attempt, failure, scope, cause, nowNanos);
 	}
@@ -221,27 +183,20 @@ final class ServiceHealth {
 	 */
 	private Evidence evidence(Attempt attempt, AttemptFailure failure, Scope scope, @Nullable TimeoutCause cause,
 			long nowNanos) {
-		State ofLane = stateOfLane(cause);
 		Circuit circuit = attempt.circuit();
-		boolean isTimeout = failure.kind() == Kind.TIMEOUT;
-		boolean hangsForSome = isTimeout && circuit.partialOutage().affects(attempt.delivery().tenantOrNull());
-		TimeWithoutSuccess failures = circuit.pauseOfAll().withoutSuccess();
-		long downNanos = (failure.kind() == Kind.OUTAGE && mayPauseAll(attempt))
-				? failures.downNanos(circuit.workingNanos(null, nowNanos)) : 0;
-		int hangingKeys = (isTimeout && mayPauseAll(attempt) && this.dispatcher.waitingForKey() > 0)
-				? failures.unanswered() : 0;
+		long downNanos = (failure.isOutage() && mayPauseAll(attempt))
+				? circuit.pauseOfAll().withoutSuccess().downNanos(circuit.workingNanos(null, nowNanos)) : 0;
 		// The pause of one tenant has its own rule for giving up.
 		Evidence.Keys keys = (countsForKeys(attempt, failure) && attempt.outagePause() == circuit.pauseOfAll())
 				? keysOf(attempt, nowNanos) : null;
 		// The pause is read last, because another record may start a pause meanwhile,
 		// which clears the counts above.
-		State state = withPause(attempt, (ofLane == State.WELL && hangsForSome) ? State.HANGS_FOR_SOME : ofLane,
-				nowNanos);
+		State state = withPause(attempt, stateOfLane(cause), nowNanos);
 		if (failure.kind() == Kind.UNREADABLE && (state == State.PAUSED || state == State.MAY_PAUSE)
 				&& this.readableTopics.isUnproven(attempt)) {
 			state = State.NOTHING_READABLE;
 		}
-		return new Evidence(state, scope, cause, Duration.ofNanos(downNanos), hangingKeys, keys);
+		return new Evidence(state, scope, cause, Duration.ofNanos(downNanos), keys);
 	}
 
 	/**
@@ -275,18 +230,10 @@ final class ServiceHealth {
 		return attempt.circuit().pauseOfAll().canPause() && !attempt.outagePause().isPaused();
 	}
 
-	/**
-	 * Removes a record that the rule has given up from the evidence for an outage. After
-	 * a timeout in an ordered queue, its key is remembered, in case the next record of
-	 * that key hangs, too.
-	 */
-	void givenUp(Attempt attempt, AttemptFailure failure, long nowNanos) {
-		if (failure.kind() == Kind.OUTAGE) {
+	/** Removes a record that the rule has given up from the evidence for an outage. */
+	void givenUp(Attempt attempt, AttemptFailure failure) {
+		if (failure.isOutage()) {
 			attempt.circuit().pauseOfAll().withoutSuccess().forget(idOf(attempt));
-		}
-		else if (failure.kind() == Kind.TIMEOUT) {
-			attempt.circuit().pauseOfAll().withoutSuccess().addUnanswered(-1);
-			this.hangingOrderKeys.deadLettered(orderKey(attempt), nowNanos);
 		}
 		else if (countsForKeys(attempt, failure)) {
 			attempt.circuit().keyGivenUp();
@@ -354,7 +301,7 @@ final class ServiceHealth {
 	}
 
 	private FailedCall callOf(Attempt attempt, AttemptFailure failure, boolean isFirst, long nowNanos) {
-		boolean isOutage = failure.isRefusal() || failure.kind() == Kind.OUTAGE || failure.kind() == Kind.TIMEOUT;
+		boolean isOutage = failure.isRefusal() || failure.isOutage();
 		Delivery delivery = attempt.delivery();
 		boolean isFirstHere = isFirst || (!delivery.hasFailed() && delivery.failedAttempts().hasOutage()
 				&& delivery.range().isFromEarlierAssignment(delivery, this.time));
@@ -366,68 +313,8 @@ final class ServiceHealth {
 		return new DispatchedTraffic(this.dispatcher, attempt.circuit());
 	}
 
-	/**
-	 * Counts a timeout for the detection of an outage in an ordered queue, where a few
-	 * hanging keys start too few records to open the circuit breaker. Only a first
-	 * attempt counts, and only if no later call has succeeded in clearly less time.
-	 */
-	private void noteUnanswered(Attempt attempt, long nowNanos) {
-		boolean isNew = attempt.attempt() == 1 && !attempt.delivery().followsFailure()
-				&& !this.concurrencyLimit.isOvertaken(attempt.startedNanos(), nowNanos);
-		attempt.circuit().pauseOfAll().withoutSuccess().addUnanswered(isNew ? 1 : 0);
-	}
-
-	/**
-	 * Counts a timeout in the shares of its circuit and its tenant.
-	 */
-	private void noteInTimeoutShares(Attempt attempt, long nowNanos) {
-		Delivery delivery = attempt.delivery();
-		Circuit circuit = attempt.circuit();
-		long took = nowNanos - attempt.startedNanos();
-		long working = circuit.workingNanos(null, nowNanos);
-		PartialOutage outage = circuit.partialOutage();
-		String tenant = delivery.tenantOrNull();
-		FailedAttempts failures = delivery.failedAttempts();
-		// Only the first timeout of a record raises the share. A copy that failed before
-		// its move counts again only if it failed in an outage, because bad records are
-		// moved together and would look like an outage.
-		if (failures.isEmpty() ? (failures.isCounted() && !failures.hasOutage()) || delivery.followsFailure()
-				: failures.hasTimedOut()) {
-			boolean blocks = this.dispatcher.waitingForKey() > 0;
-			outage.ofAll().timedOutAgain(blocks, took, working);
-			if (tenant != null) {
-				outage.of(tenant).timedOutAgain(false, took, working);
-			}
-		}
-		else {
-			int weight = this.hangingOrderKeys.hangsAgain(orderKey(attempt), attempt.startedNanos(), nowNanos)
-					? SAME_KEY_WEIGHT : 1;
-			outage.ofAll().timedOut(delivery.startNumber(), weight, took, working);
-			if (tenant != null) {
-				TimeoutShare own = outage.of(tenant);
-				own.timedOut(delivery.tenantStartNumber(), hangsAgainAtLimit(delivery, own) ? SAME_KEY_WEIGHT : 1, took,
-						working);
-			}
-		}
-	}
-
-	/**
-	 * Whether the tenant is at its limit, and the record that it started just before or
-	 * after has timed out, too. A tenant with a low limit starts as few records as a key
-	 * does, so its timeouts get the same weight.
-	 */
-	private static boolean hangsAgainAtLimit(Delivery delivery, TimeoutShare ofTenant) {
-		long number = delivery.tenantStartNumber();
-		return (ofTenant.hasTimedOut(number - 1) || ofTenant.hasTimedOut(number + 1))
-				&& Objects.requireNonNull(delivery.queue()).obstacle(delivery) == Obstacle.TENANT;
-	}
-
 	private static Object idOf(Attempt attempt) {
 		return List.of(attempt.delivery().source(), attempt.delivery().sourceOffset());
-	}
-
-	private @Nullable Object orderKey(Attempt attempt) {
-		return this.dispatcher.isOrdered() ? attempt.delivery().orderKey() : null;
 	}
 
 }

@@ -148,6 +148,7 @@ public final class Settler implements AttemptResultListener {
 				this.slowRecords.succeeded(now - attempt.startedNanos());
 				attempt.concluded(AttemptOutcome.ACKED, null);
 				this.parkedRecords.inOutage().dispatchIfEnded(pause);
+				this.parkedRecords.retrySlots().succeeded(attempt.delivery());
 			});
 		}
 		else if (attempt.isCutOff()) {
@@ -266,7 +267,7 @@ public final class Settler implements AttemptResultListener {
 	public void abandoned(Attempt attempt) {
 		attempt.run(() -> this.applier.conclude(attempt, () -> {
 			this.outcomes.abandoned();
-			this.health.cancelled(attempt);
+			this.health.cancelled();
 			attempt.concluded(AttemptOutcome.CANCELLED, null);
 		}));
 		this.stuckHandlers.add(attempt, this.time.nanoTime());

@@ -53,13 +53,18 @@ public final class ParkedRecords {
 		this.retryTimes = new DueTimeQueue(timer, time, time::brokerNow, this::dispatch);
 		this.time = time;
 		this.inOutage = new OutageRecords(dispatcher::limit, this::dispatch);
-		this.retrySlots = new RetrySlots(dispatcher::limit, this::dispatch);
+		this.retrySlots = new RetrySlots(dispatcher::limit, this::dispatch, time);
 		this.scopeLimits = new ScopeLimits(dispatcher, this.retrySlots, this::dispatch);
 	}
 
 	/** The limits of the tenants and circuit keys that are refused. */
 	public ScopeLimits scopeLimits() {
 		return this.scopeLimits;
+	}
+
+	/** The share of the slots for the retries of records that have timed out. */
+	public RetrySlots retrySlots() {
+		return this.retrySlots;
 	}
 
 	/** The records whose partition an operator has paused. */

@@ -5,11 +5,12 @@ import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.UnknownHostException;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +25,8 @@ import org.jspecify.annotations.Nullable;
 public record PushUrl(URI uri, String host, int port) {
 
 	private static final Pattern WITH_UNDERSCORE = Pattern.compile("(?=.*_)([\\w.-]+)(?::([0-9]{1,5})?)?");
+
+	private static final Pattern LONG_WORD = Pattern.compile("[\\w.~-]{7,}");
 
 	private static final int MAX_PORT = 0xffff;
 
@@ -51,14 +54,19 @@ public record PushUrl(URI uri, String host, int port) {
 				&& portOrDefault() == other.portOrDefault();
 	}
 
-	/** A text without the path and query, which an error page may quote. */
+	/**
+	 * A text without the path and query, which an error page may quote. Their longer
+	 * words are hidden singly, too, because a page may escape what stands between them.
+	 */
 	String hiddenIn(String text) {
-		String rest = text;
-		for (String part : Arrays.asList(this.uri.getRawQuery(), this.uri.getQuery(), this.uri.getRawPath(),
-				this.uri.getPath())) {
-			rest = (part != null && part.length() > 1) ? rest.replace(part, "***") : rest;
-		}
-		return rest;
+		List<String> parts = Stream
+			.of(this.uri.getRawQuery(), this.uri.getQuery(), this.uri.getRawPath(), this.uri.getPath())
+			.filter((part) -> part != null && part.length() > 1)
+			.toList();
+		Stream<String> words = parts.stream()
+			.flatMap((part) -> LONG_WORD.matcher(part).results())
+			.map(MatchResult::group);
+		return Stream.concat(parts.stream(), words).reduce(text, (rest, secret) -> rest.replace(secret, "***"));
 	}
 
 	private int portOrDefault() {

@@ -42,15 +42,15 @@ public record BreakerNames(Queue queue, BinaryOperator<String> shown) {
 				BEFORE_NAME + inName(text.substring(BEFORE_NAME.length(), end)) + text.substring(end));
 	}
 
-	/** A breaker for another header than the tenant's names a service, and is kept. */
+	/** A breaker whose key is no tenant names a service, and is kept. */
 	private String inName(String name) {
 		for (LaneEngine lane : this.queue.engines()) {
-			String prefix = lane.settings().outage().name() + ".";
+			String own = lane.settings().outage().name();
 			String header = lane.settings().properties().dispatch().tenantHeader();
 			String keyHeader = lane.settings().outage().keyHeader();
-			if (name.startsWith(prefix) && header != null
-					&& (keyHeader == null || LenientHeaders.isNamed(keyHeader, header))) {
-				return prefix + this.shown.apply(header, name.substring(prefix.length()));
+			if (header != null && name.startsWith(".", own.length()) && name.startsWith(own) && (keyHeader == null
+					|| LenientHeaders.isNamed(keyHeader, header) || lane.circuits().namesTenant(name))) {
+				return own + "." + this.shown.apply(header, name.substring(own.length() + 1));
 			}
 		}
 		return name;

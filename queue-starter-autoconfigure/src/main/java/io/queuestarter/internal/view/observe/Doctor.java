@@ -239,8 +239,8 @@ public final class Doctor {
 			.stream()
 			.min(Comparator.naturalOrder())
 			.ifPresent((since) -> findings.add(new Finding(Kind.PARTIAL_OUTAGE, null, null, null, since,
-					"many records time out, so a service may hang. They are retried for as long as new ones time out"
-							+ (queue.settings().holdsKeys() ? ". " : ", up to retry.give-up-after. ")
+					"many records time out, so a service may hang. They are retried"
+							+ (queue.settings().holdsKeys() ? ". " : " up to retry.give-up-after. ")
 							+ "If they delay the others, set " + isolation + " or a shorter timeout")));
 		findings.addAll(PartitionCheck.findings(queue, this.settings));
 		return findings;

@@ -53,6 +53,8 @@ class LeftOutLettersTests {
 
 			assertThat(http.post("queuedlq/charges", Map.of("action", "merge")).at("/plan/skipped/partial_commit"))
 				.isEqualTo("1");
+			assertThat(http.post("queuedlq/charges", Map.of("action", "merge", "offsets", "0@0-99"))
+				.at("/plan/skipped/partial_commit")).isEqualTo("1");
 			assertThat(http.runJob("charges", Map.of("action", "merge", "confirm", this.letters))).isOne();
 			assertThat(Charges.handled(app)).containsExactly("1");
 			assertThat(http.runJob("charges", Map.of("action", "merge", "offsets", "0@0"))).isOne();

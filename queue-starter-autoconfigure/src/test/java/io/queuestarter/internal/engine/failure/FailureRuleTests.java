@@ -44,11 +44,10 @@ class FailureRuleTests {
 			OUTAGE        | WELL           | 0      | 1       | 60      | RETRY       | AS_OUTAGE   | as an outage
 			OUTAGE        | WELL           | 0      | 2       | 60      | DEAD_LETTER | AS_OUTAGE   | give-up-after
 			OUTAGE        | PAUSED         | 0      | 2       | 60      | RETRY       | NOT_COUNTED | outage pause
-			TIMEOUT       | WELL           | 2      | 0       | 1       | DEAD_LETTER | AS_FAULT    | is reached
 			TIMEOUT       | WAS_PAUSED     | 2      | 0       | 1       | RETRY       | NOT_COUNTED | outage pause
 			TIMEOUT       | OVERLOADED     | 2      | 0       | 1       | RETRY       | NOT_COUNTED | overloaded
-			TIMEOUT       | HANGS_FOR_SOME | 2      | 9       | 59      | RETRY       | AS_OUTAGE   | many records
-			TIMEOUT       | HANGS_FOR_SOME | 0      | 2       | 60      | DEAD_LETTER | AS_OUTAGE   | give-up-after
+			TIMEOUT       | WELL           | 2      | 9       | 59      | RETRY       | AS_OUTAGE   | as an outage
+			TIMEOUT       | WELL           | 0      | 2       | 60      | DEAD_LETTER | AS_OUTAGE   | give-up-after
 			SERVICE_BUSY  | WELL           | 2      | 2       | 60      | RETRY       | NO_ATTEMPT  | busy
 			RESOURCE_BUSY | WELL           | 2      | 2       | 60      | RETRY       | NO_ATTEMPT  | busy
 			""")
@@ -56,7 +55,7 @@ class FailureRuleTests {
 			Count count, String reason) {
 		Decision decision = decide(kind,
 				new RecordHistory(faults, outages, Duration.ofMinutes(minutes), Duration.ZERO, false, false),
-				new Evidence(service, Scope.LANE, null, Duration.ZERO, 0, null));
+				new Evidence(service, Scope.LANE, null, Duration.ZERO, null));
 
 		assertThat(decision).extracting(Decision::action, Decision::count).containsExactly(result, count);
 		assertThat(decision.reason()).contains(reason);
@@ -64,15 +63,15 @@ class FailureRuleTests {
 
 	@ParameterizedTest
 	@CsvSource(delimiter = '|', textBlock = """
-			# failure | minutes without any success | hanging keys | result
-			OUTAGE    | 29                          | 0            | DEAD_LETTER
-			OUTAGE    | 30                          | 0            | PAUSE
-			TIMEOUT   | 0                           | 4            | DEAD_LETTER
-			TIMEOUT   | 0                           | 5            | PAUSE
+			# failure | minutes without any success | result
+			OUTAGE    | 29                          | DEAD_LETTER
+			OUTAGE    | 30                          | PAUSE
+			TIMEOUT   | 29                          | DEAD_LETTER
+			TIMEOUT   | 30                          | PAUSE
 			""")
-	void queuePausesInsteadIfTheOtherRecordsFailToo(Kind kind, int minutes, int keys, Action result) {
+	void queuePausesInsteadIfTheOtherRecordsFailToo(Kind kind, int minutes, Action result) {
 		assertThat(decide(kind, atItsLimit(false),
-				new Evidence(State.WELL, Scope.LANE, null, Duration.ofMinutes(minutes), keys, null))
+				new Evidence(State.WELL, Scope.LANE, null, Duration.ofMinutes(minutes), null))
 			.action()).isEqualTo(result);
 	}
 
@@ -89,14 +88,14 @@ class FailureRuleTests {
 			TIMEOUT       | LANE        | TASK                 | false
 			""")
 	void limitFallsIfFewerCallsWouldHelp(Kind kind, Scope scope, TimeoutCause cause, boolean falls) {
-		assertThat(decide(kind, atItsLimit(false), new Evidence(State.WELL, scope, cause, Duration.ZERO, 0, null))
+		assertThat(decide(kind, atItsLimit(false), new Evidence(State.WELL, scope, cause, Duration.ZERO, null))
 			.lowersLimit()).isEqualTo(falls);
 	}
 
 	@ParameterizedTest
 	@EnumSource
 	void failureOfAWholeBatchCountsForNoRecord(Kind kind) {
-		assertThat(decide(kind, atItsLimit(true), new Evidence(State.WELL, Scope.LANE, null, Duration.ZERO, 0, null)))
+		assertThat(decide(kind, atItsLimit(true), new Evidence(State.WELL, Scope.LANE, null, Duration.ZERO, null)))
 			.extracting(Decision::action, Decision::count)
 			.containsExactly(Action.RETRY, Count.NO_ATTEMPT);
 	}
@@ -106,7 +105,7 @@ class FailureRuleTests {
 	void recordWithoutADeadLetterTopicIsKept(Kind kind) {
 		Decision decision = RULE.decide(
 				new AttemptFailure(kind, DeadLetterReason.RETRIES_EXHAUSTED, new Exception(), null, false, false),
-				atItsLimit(false), new Evidence(State.WELL, Scope.LANE, null, Duration.ZERO, 0, null), false);
+				atItsLimit(false), new Evidence(State.WELL, Scope.LANE, null, Duration.ZERO, null), false);
 
 		assertThat(decision.action()).isEqualTo(Action.KEEP);
 	}
@@ -123,7 +122,9 @@ class FailureRuleTests {
 			none     | NOT_RETRYABLE | 0        | 0       | DEAD_LETTER | not retried
 			attempts | UNREADABLE    | 1        | 0       | RETRY       | max-attempts
 			attempts | UNREADABLE    | 2        | 0       | DEAD_LETTER | is reached
-			attempts | TIMEOUT       | 2        | 0       | DEAD_LETTER | is reached
+			attempts | TIMEOUT       | 2        | 59      | RETRY       | as an outage
+			attempts | TIMEOUT       | 2        | 60      | DEAD_LETTER | is reached
+			merged   | TIMEOUT       | 2        | 0       | DEAD_LETTER | is reached
 			attempts | OUTAGE        | 999      | 9999    | RETRY       | holds its key
 			time     | OTHER         | 999      | 59      | RETRY       | give-up-after
 			time     | OTHER         | 1        | 60      | DEAD_LETTER | has passed
@@ -143,7 +144,7 @@ class FailureRuleTests {
 			.decide(new AttemptFailure(kind, DeadLetterReason.RETRIES_EXHAUSTED, new Exception(), null, false, false),
 					new RecordHistory(failures, failures, Duration.ofMinutes(minutes), Duration.ZERO,
 							set.equals("merged"), false),
-					new Evidence(State.WELL, Scope.LANE, null, Duration.ZERO, 0, null), true);
+					new Evidence(State.WELL, Scope.LANE, null, Duration.ZERO, null), true);
 
 		assertThat(decision.action()).isEqualTo(result);
 		assertThat(decision.reason()).contains(reason);
@@ -151,14 +152,15 @@ class FailureRuleTests {
 
 	@ParameterizedTest
 	@CsvSource({ "true, 59, RETRY", "true, 60, DEAD_LETTER", "false, 9999, RETRY" })
-	void partialOutageDelaysTheLetterForATimeoutByAnHour(boolean limitsAttempts, int minutes, Action result) {
+	void timeoutsOfAnOrderedQueueEndAfterAnHourIfAttemptsAreLimited(boolean limitsAttempts, int minutes,
+			Action result) {
 		FailureRule rule = new FailureRule(3, Duration.ofHours(1), RULE.exceptions(),
 				Holding.upTo(limitsAttempts, false));
 
 		assertThat(rule
 			.decide(new AttemptFailure(Kind.TIMEOUT, DeadLetterReason.TIMEOUT, new Exception(), null, true, false),
 					new RecordHistory(0, 20, Duration.ofMinutes(minutes), Duration.ZERO, false, false),
-					new Evidence(State.HANGS_FOR_SOME, Scope.LANE, null, Duration.ZERO, 0, null), true)
+					new Evidence(State.WELL, Scope.LANE, null, Duration.ZERO, null), true)
 			.action()).isEqualTo(result);
 	}
 

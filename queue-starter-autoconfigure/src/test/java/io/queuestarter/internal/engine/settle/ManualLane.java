@@ -82,6 +82,8 @@ final class ManualLane implements CopyWriter {
 
 	final Routes routes;
 
+	final ParkedRecords parkedRecords;
+
 	final Settler settler;
 
 	Consumer<Throwable> onFatalError = (error) -> {
@@ -110,10 +112,10 @@ final class ManualLane implements CopyWriter {
 		this.circuits = new Circuits(
 				new OutageSettings("orders", "provider", null, !has(Option.NO_PAUSES), true, false, false, true),
 				CircuitBreakerRegistry.ofDefaults(), null, this.clock);
-		ParkedRecords parkedRecords = new ParkedRecords(this.timer, this.dispatcher, this.clock);
+		this.parkedRecords = new ParkedRecords(this.timer, this.dispatcher, this.clock);
 		this.stuckHandlers = new StuckHandlers(this.dispatcher, Duration.ofSeconds(5), 1, this.clock);
 		// The detector has its own clock, because it would take each leap for a freeze.
-		this.startCheck = new StartCheck(this.dispatcher, this.circuits, parkedRecords, this.stuckHandlers, order,
+		this.startCheck = new StartCheck(this.dispatcher, this.circuits, this.parkedRecords, this.stuckHandlers, order,
 				new FreezeDetector(new ManualClock()), null, null, null);
 		SideTopics sideTopics = new SideTopics("{topic}-side", "orders"::equals);
 		sideTopics.markExisting("orders", 1);
@@ -122,8 +124,9 @@ final class ManualLane implements CopyWriter {
 		this.settler = new Settler("orders",
 				new FailureRule(3, Duration.ofHours(1), new ExceptionTypes(List.of(), List.of()), Holding.OFF),
 				new Backoff(Duration.ofMillis(100), 2, Duration.ofSeconds(1), 1, () -> 1), this.routes, this,
-				this.dispatcher, new ConcurrencyLimit(this.dispatcher, false, this.clock.nanoTime()), parkedRecords,
-				this.stuckHandlers, this.outcomes, this.clock, (error) -> this.onFatalError.accept(error));
+				this.dispatcher, new ConcurrencyLimit(this.dispatcher, false, this.clock.nanoTime()),
+				this.parkedRecords, this.stuckHandlers, this.outcomes, this.clock,
+				(error) -> this.onFatalError.accept(error));
 	}
 
 	static Exception unreadable() {

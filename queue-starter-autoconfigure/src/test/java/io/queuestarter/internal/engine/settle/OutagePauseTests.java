@@ -78,23 +78,6 @@ class OutagePauseTests {
 		assertThat(this.lane.circuit().isPaused()).isEqualTo(!succeeds);
 	}
 
-	@ParameterizedTest
-	@CsvSource({ "5, 2, 0", "4, 2, 4", "5, 1, 5" })
-	void fiveHangingKeysPauseIfRecordsWaitForThem(int keys, int recordsPerKey, int deadLetters) {
-		this.lane = new ManualLane(250, Option.ORDERED);
-		for (int i = 0; i < keys * recordsPerKey; i++) {
-			this.lane.submit("key", "k" + i % keys);
-		}
-
-		for (int i = 0; i < 3; i++) {
-			this.lane.pass(Duration.ofSeconds(1));
-			this.lane.timeOut();
-		}
-
-		assertThat(this.lane.copies).hasSize(deadLetters);
-		assertThat(this.lane.circuit().isPaused()).isEqualTo(deadLetters == 0);
-	}
-
 	@Test
 	void lastAttemptThatFailsInAPauseIsRepeatedAfterIt() {
 		Delivery delivery = this.lane.submitCopy(2, 0, Duration.ZERO);

@@ -85,6 +85,13 @@ class PushUrlTests {
 	}
 
 	@Test
+	void secretIsHiddenAlthoughAnAnswerEscapesOrShortensThePath() {
+		assertThat(url("https://hooks.example.com/api/T0/Xy8-s3cret?t=an0therone")
+			.hiddenIn("\\/api\\/T0\\/Xy8-s3cret %2FXy8-s3cret, no token an0therone"))
+			.isEqualTo("\\/api\\/T0\\/*** %2F***, no token ***");
+	}
+
+	@Test
 	@Variant(of = "ProxyJarTests#twoInstancesFollowTheirFile")
 	void grpcReachesTheAddressOfAHostWithAnUnderscore() throws Exception {
 		AttemptContext attempt = mock();

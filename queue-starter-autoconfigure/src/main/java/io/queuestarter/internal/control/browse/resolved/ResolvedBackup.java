@@ -80,13 +80,12 @@ public final class ResolvedBackup {
 	 */
 	public OffsetRanges listed(LetterSource source, TopicPartition partition, PartitionStamp stamp, LogSpan log,
 			long from, Duration timeout) {
-		if (log.size() == 0) {
-			return OffsetRanges.EMPTY;
-		}
+		// If the log has shrunk, its offsets will belong to other letters.
 		Search search = this.searches.compute(new Key(source.group(), partition),
-				(key, known) -> (known != null && known.stamp.equals(stamp) && known.from <= from) ? known
-						: new Search(key, stamp, from));
-		return search.proceed(source, log, timeout);
+				(key, known) -> (known != null && known.stamp.equals(stamp) && known.from <= from
+						&& known.logEnd <= log.end()) ? known : new Search(key, stamp, from));
+		search.logEnd = log.end();
+		return (log.size() == 0) ? OffsetRanges.EMPTY : search.proceed(source, log, timeout);
 	}
 
 	private record Key(String group, TopicPartition partition) {
@@ -102,6 +101,9 @@ public final class ResolvedBackup {
 		private final PartitionStamp stamp;
 
 		private final long from;
+
+		/** Volatile; the end of the log when it was last searched. */
+		private volatile long logEnd;
 
 		private long next;
 

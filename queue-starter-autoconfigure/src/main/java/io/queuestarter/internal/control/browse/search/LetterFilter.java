@@ -111,9 +111,9 @@ public final class LetterFilter {
 		return mayMatch(letter) && this.content.uncounted(() -> meets(letter, this.contentConditions));
 	}
 
-	/** Whether the condition {@code offsets} names a letter. */
+	/** Whether the condition {@code offsets} names a letter by itself, not by a range. */
 	public boolean names(DeadLetter letter) {
-		return this.offsets != null && this.offsets.contains(letter.partition(), letter.offset());
+		return this.offsets != null && this.offsets.names(letter.partition(), letter.offset());
 	}
 
 	/** Whether a letter meets the conditions other than those on its key and payload. */

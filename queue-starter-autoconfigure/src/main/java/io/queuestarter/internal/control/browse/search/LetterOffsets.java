@@ -47,6 +47,12 @@ record LetterOffsets(List<Span> spans) {
 		return false;
 	}
 
+	/** Whether an offset stands alone, and not just within a range. */
+	boolean names(TopicPartition partition, long offset) {
+		return this.spans.stream()
+			.anyMatch((span) -> span.first == offset && span.last == offset && span.isOf(partition));
+	}
+
 	/** From the lowest to the highest requested offset of a partition, if it has any. */
 	Optional<LogSpan> spanOf(TopicPartition partition) {
 		return this.spans.stream()

@@ -195,7 +195,7 @@ public final class HandlerMover implements Mover {
 			throw new IllegalArgumentException("Lane of " + record + " is not served");
 		}
 		Delivery delivery = range.admit(BeforeWaiting.set(record, this.isBeforeWaiting), context, this.startedNanos);
-		if (this.queue.lanes().admission().admits(delivery)) {
+		if (this.queue.lanes().admits(delivery)) {
 			gather(delivery);
 		}
 		this.pending.add(new Pending(letter, delivery));

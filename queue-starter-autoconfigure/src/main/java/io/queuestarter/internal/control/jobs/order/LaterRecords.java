@@ -96,6 +96,9 @@ public final class LaterRecords {
 
 	private final StoredCopies stored;
 
+	/** An earlier copy cannot stand in for a letter that the job changes. */
+	private final boolean isEdited;
+
 	private @Nullable ResolvedLetters resolved;
 
 	private boolean isInRound;
@@ -115,6 +118,7 @@ public final class LaterRecords {
 		this.earlier = (this.countsAnyRecord || queue.settings().properties().ordering() == Ordering.LATEST) ? null
 				: new EarlierLetters(queue, isLeftBehind, (letter) -> keys.describe(letter.record()));
 		this.stored = new StoredCopies(queue.group());
+		this.isEdited = request.edit() != null;
 	}
 
 	/** Whether a job leaves out superseded letters. A target may name the source. */
@@ -323,7 +327,7 @@ public final class LaterRecords {
 
 	/** The copy that an earlier job has made of a letter, or null. */
 	public @Nullable StoredCopy storedCopyOf(Position position, KeyedLetter letter) {
-		return this.stored.of(position, letter);
+		return this.isEdited ? null : this.stored.of(position, letter);
 	}
 
 	private boolean isSuperseded(KeyedLetter letter) {

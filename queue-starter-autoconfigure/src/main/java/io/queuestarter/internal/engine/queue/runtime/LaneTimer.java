@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the periodic checks of one lane, such as that for timeouts. An empty lane needs
- * them only to forget old failures, so they then run every ten seconds.
- * <em>Thread-safe.</em>
+ * them only to forget old failures, so they then run every ten seconds. Before its first
+ * record it needs none, and no thread. <em>Thread-safe.</em>
  */
 public final class LaneTimer {
 
@@ -32,13 +32,19 @@ public final class LaneTimer {
 	/** Volatile; written under this object's lock. */
 	private volatile boolean isSlow;
 
+	/** Volatile; whether the lane has ever been busy. */
+	private volatile boolean hasWorked;
+
 	/** Confined to the thread of the checks. */
 	private long usedNanos;
 
 	@GuardedBy("this")
 	private long periodNanos;
 
-	/** Null while the timer is stopped. */
+	@GuardedBy("this")
+	private boolean isStarted;
+
+	/** Null while the timer is stopped, or the lane has never been busy. */
 	@GuardedBy("this")
 	private @Nullable Future<?> task;
 
@@ -55,26 +61,51 @@ public final class LaneTimer {
 
 	public synchronized void start(long period) {
 		this.periodNanos = period;
-		this.isUsed = true;
-		schedule(false);
+		this.isStarted = true;
+		if (this.hasWorked) {
+			this.isUsed = true;
+			schedule(false);
+		}
 	}
 
 	/** Changes the period of a running timer. */
 	public synchronized void restart(long period) {
-		if (this.task != null) {
+		if (this.isStarted) {
 			start(period);
 		}
 	}
 
 	public synchronized void stop() {
-		if (this.task != null) {
-			this.task.cancel(false);
-			this.task = null;
-		}
+		this.isStarted = false;
+		replaceTask(null);
 	}
 
-	/** Restores the usual period. Call it whenever the lane may have got a record. */
+	@GuardedBy("this")
+	private void replaceTask(@Nullable Future<?> next) {
+		if (this.task != null) {
+			this.task.cancel(false);
+		}
+		this.task = next;
+	}
+
+	/** Sets the usual period. Call it whenever the lane has got a record. */
 	public void markBusy() {
+		if (!this.hasWorked) {
+			begin();
+		}
+		keepBusy();
+	}
+
+	/** If the first check cannot be scheduled, the next record tries again. */
+	private synchronized void begin() {
+		if (this.isStarted && this.task == null) {
+			schedule(false);
+		}
+		this.hasWorked = true;
+	}
+
+	/** Restores the usual period, because the lane may still hold a record. */
+	public void keepBusy() {
 		if (!this.isUsed) {
 			this.isUsed = true;
 		}
@@ -112,9 +143,7 @@ public final class LaneTimer {
 	 */
 	@GuardedBy("this")
 	private void schedule(boolean slow) {
-		Future<?> next = this.threads.scheduleCheck(this::run, slow ? EMPTY_PERIOD_NANOS : this.periodNanos);
-		stop();
-		this.task = next;
+		replaceTask(this.threads.scheduleCheck(this::run, slow ? EMPTY_PERIOD_NANOS : this.periodNanos));
 		this.isSlow = slow;
 	}
 

@@ -356,9 +356,8 @@ public final class Reporter {
 		BreakerNames names = new BreakerNames(own, messages::tenant);
 		return new Status(this.instance.name(), own.state(), load(views), own.figures().limitReason(),
 				partitions.waiting(), names.inFindings(this.instance.doctor().findings(own)), errors(),
-				names.inCircuits(own.figures().circuitStates())
+				names.inCircuits(own.figures().circuitStates().stream().filter(CircuitState::paused).toList())
 					.stream()
-					.filter(CircuitState::paused)
 					.map(CircuitState::name)
 					.toList(),
 				own.consumers().partitionCounts(), described,
