@@ -15,7 +15,6 @@ import org.apache.kafka.common.header.Header;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.copies.DeadLetterHeaders;
-import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 
 /**
@@ -23,12 +22,6 @@ import io.queuestarter.internal.engine.ledger.AckedSetCodec;
  * again, and how many are unfinished. Each exemption names its page of the guide.
  */
 final class Accounts {
-
-	/**
-	 * Hanging records of an instance and lane that are sure to count as an outage:
-	 * concepts/failures.md, "A service hangs for some records".
-	 */
-	private static final int HANGING_UNTIL_OUTAGE = 14;
 
 	/** Crashes in which a record runs alone before it is dead-lettered. */
 	private static final int CRASHES_IN_ONE_RECORD = 2;
@@ -178,25 +171,6 @@ final class Accounts {
 
 	}
 
-	/** An attempt is about to time out, because its service hangs. */
-	void hung(Handler.Run run) {
-		if (run.isOver()) {
-			return;
-		}
-		Trip trip = run.trip();
-		long now = this.world.millis();
-		if (trip.hungIn == null) {
-			trip.hungIn = run;
-			trip.hung = now;
-		}
-		trip.hungBeside = this.world.trips.stream()
-			.filter((other) -> other.hungIn != null && other.hung + 2 * this.world.step < now)
-			.filter((other) -> other.hungIn.instance() == run.instance()
-					&& other.hungIn.attempt().delivery().state() != DeliveryState.RELEASED)
-			.filter((other) -> !other.isFinished() && other.lane.equals(trip.lane))
-			.count();
-	}
-
 	/** Row "an unclean leader election". */
 	void truncated(long offset) {
 		this.truncatedAt = offset;
@@ -230,10 +204,9 @@ final class Accounts {
 		// every
 		// way.
 		boolean isBlamed = reason.equals("crash") && trip.interruptions >= CRASHES_IN_ONE_RECORD;
-		boolean isOneOfFew = reason.equals("timeout") && trip.hungIn != null && trip.hungBeside < HANGING_UNTIL_OUTAGE;
 		// operate/commands.md, "Skip or retry a stuck record".
 		boolean isCommanded = trip.command == Command.Action.DEAD_LETTER;
-		this.rules.require(trip.hasFailed || isGivenUp || isBlamed || isOneOfFew || isCommanded,
+		this.rules.require(trip.hasFailed || isGivenUp || isBlamed || isCommanded,
 				"Healthy: %s is dead-lettered as %s, although it is not at fault and give-up-after has not passed",
 				trip, reason);
 		this.world.history.add(trip, "is dead-lettered as %s", reason);

@@ -78,7 +78,7 @@ final class AttemptRules {
 			return;
 		}
 		known.add(kind, limits);
-		if (kind == Kind.TIMEOUT) {
+		if (kind.isTimeout()) {
 			this.timedOut.add(trip);
 		}
 		addToRows(run, kind);
@@ -99,14 +99,14 @@ final class AttemptRules {
 			known.restart(-1, now);
 		}
 		// With more, they may use up no attempts: concepts/failures.md, "Overload".
-		if (kind == Kind.TIMEOUT && exemption == null && this.timedOut.size() > FEW_TIMEOUTS) {
+		if (kind.isTimeout() && exemption == null && this.timedOut.size() > FEW_TIMEOUTS) {
 			exemption = "many timeouts";
 		}
-		if (kind == Kind.FAULT && this.rules.coverage.applies(Coverage.Rule.MOST_ATTEMPTS, exemption)) {
+		if (kind.isFault() && this.rules.coverage.applies(Coverage.Rule.MOST_ATTEMPTS, exemption)) {
 			known.countedFaults++;
 			known.isOverdue |= limits.isTimeAlone() && isPastTime(trip, known, limits);
 		}
-		if (kind != Kind.FAULT && this.rules.coverage.applies(Coverage.Rule.GIVE_UP, exemption)) {
+		if (!kind.isFault() && this.rules.coverage.applies(Coverage.Rule.GIVE_UP, exemption)) {
 			known.timeoutCounted = (kind == Kind.TIMEOUT) ? now : Trip.NEVER;
 			known.isOverdue = ++known.countedOutages >= limits.attemptsInOutage() && isPastTime(trip, known, limits);
 		}
@@ -266,7 +266,18 @@ final class AttemptRules {
 		OUTAGE,
 
 		/** It counts as an outage, and may show an overload. */
-		TIMEOUT
+		TIMEOUT,
+
+		/** A client's timeout in an ordinary exception. */
+		HIDDEN_TIMEOUT;
+
+		boolean isFault() {
+			return this == FAULT || this == HIDDEN_TIMEOUT;
+		}
+
+		boolean isTimeout() {
+			return this == TIMEOUT || this == HIDDEN_TIMEOUT;
+		}
 
 	}
 
@@ -325,7 +336,7 @@ final class AttemptRules {
 		}
 
 		void add(Kind kind, Limits limits) {
-			this.faults += (kind == Kind.FAULT) ? 1 : 0;
+			this.faults += kind.isFault() ? 1 : 0;
 			this.outages += (kind == Kind.OUTAGE) ? 1 : 0;
 			this.timeouts += (kind == Kind.TIMEOUT) ? 1 : 0;
 			this.leastAttempts = Math.min(this.leastAttempts, limits.attempts());
@@ -363,7 +374,7 @@ final class AttemptRules {
 			Trip trip = run.trip();
 			this.since = this.failed.isEmpty() ? now : this.since;
 			this.failed.add(trip);
-			this.timeouts += (kind == Kind.TIMEOUT) ? 1 : 0;
+			this.timeouts += kind.isTimeout() ? 1 : 0;
 			if (kind != Kind.FAULT) {
 				this.unreachable.add(run.attempt().delivery());
 			}

@@ -105,7 +105,7 @@ class DeadlyRecordTests {
 
 	@Test
 	void itIsFoundBehindARecordThatHangs() {
-		World world = start(new Setup());
+		World world = start(new Setup().with("retry.give-up-after", "1m"));
 		List<Trip> trips = world.send(50, (trip, number) -> {
 			trip.millis = (number == 0) ? 60 * MINUTE : 20;
 			trip.isDeadly = number == 1;

@@ -100,10 +100,7 @@ final class Handler {
 		long millis = runs.stream().mapToLong((run) -> run.trip().millis).max().orElseThrow();
 		boolean isUnanswered = runs.stream().anyMatch((run) -> this.world.hanging.contains(run.trip().tenant));
 		boolean hangs = isUnanswered || runs.stream().anyMatch((run) -> run.trip().hangs);
-		if (isUnanswered && runs.size() == 1) {
-			this.instance.timer.schedule(() -> this.world.rules.accounts.hung(runs.get(0)),
-					runs.get(0).attempt().remaining().toMillis() - this.world.step, TimeUnit.MILLISECONDS);
-		}
+		
 		if (!hangs && runs.stream().anyMatch((run) -> run.trip().extendsTimeout)) {
 			runs.forEach((run) -> run.attempt().extend(Duration.ofMillis(3 * millis)));
 		}
@@ -193,7 +190,8 @@ final class Handler {
 		this.instance.timer.schedule(() -> {
 			if (millis > service.clientTimeout) {
 				this.world.rules.slots.timedOut(runs.get(0));
-				runs.forEach((run) -> this.world.rules.attempts.failed(run, AttemptRules.Kind.TIMEOUT));
+				runs.forEach((run) -> this.world.rules.attempts.failed(run, (service.timeout instanceof IOException)
+						? AttemptRules.Kind.TIMEOUT : AttemptRules.Kind.HIDDEN_TIMEOUT));
 				call.failed(service.timeout);
 			}
 			else if (!runs.get(0).isOver()) {

@@ -277,7 +277,7 @@ class OutcomeTests {
 
 	@Test
 	void handlerThatReturnsAfterItsTimeoutIsMentioned() {
-		start(new Setup().with("timeout", "1s"));
+		start(new Setup().with("timeout", "1s").with("retry.give-up-after", "0s"));
 		this.world.isWatched = false;
 		Trip slow = this.world.send(1, (trip, number) -> trip.millis = 2_000).get(0);
 

@@ -118,13 +118,8 @@ class OverloadTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource(textBlock = """
-			1, 5, 10
-			# These look like a partial outage, until later records have succeeded.
-			1, 45, 13
-			2, 20, 13
-			""")
-	void recordsThatAlwaysHangDoNotSlowTheRest(int instances, int hanging, int mostAttempts) {
+	@CsvSource({ "1, 5", "1, 45", "2, 20" })
+	void recordsThatAlwaysHangDoNotSlowTheRest(int instances, int hanging) {
 		World world = idle(new Setup(), instances);
 		SmallService never = new SmallService(UNLIMITED, () -> 60 * MINUTE);
 		List<Trip> bad = world.send(hanging, (trip, number) -> trip.service = never);
@@ -135,12 +130,12 @@ class OverloadTests {
 			assertThat(good).allMatch((trip) -> trip.processed < trip.sent + 700);
 		}
 
-		assertThat(bad).allMatch((trip) -> trip.letter != null && trip.starts.size() <= mostAttempts);
+		assertThat(bad).allMatch((trip) -> trip.letter == null && trip.starts.size() > 10);
 	}
 
 	@Test
 	void recordGetsPastThoseThatHangInAllSlots() {
-		World world = idle(new Setup(), 1);
+		World world = idle(new Setup().with("retry.give-up-after", "5m"), 1);
 		SmallService never = new SmallService(UNLIMITED, () -> 60 * MINUTE);
 		List<Trip> bad = world.send(100, (trip, number) -> trip.service = never);
 		world.run(5 * MINUTE);

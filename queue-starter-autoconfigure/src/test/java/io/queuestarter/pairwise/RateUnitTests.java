@@ -150,7 +150,7 @@ class RateUnitTests {
 
 		world.run(20_000);
 
-		assertThat(world.started).filteredOn((trip) -> trip.tenant.equals("costly")).hasSizeBetween(19, 21);
+		assertThat(world.started).filteredOn((trip) -> trip.tenant.equals("costly")).hasSizeBetween(11, 13);
 	}
 
 	@Test

@@ -54,7 +54,7 @@ class StuckCallTests {
 
 	@Test
 	void keyWaitsAlthoughItsRecordIsADeadLetter() {
-		start(ordered().with("retry.max-attempts", 1), MINUTE);
+		start(limitedTo(1), MINUTE);
 
 		this.world.run(50_000);
 
@@ -74,7 +74,7 @@ class StuckCallTests {
 			case "lanes" -> ordered().withLanes();
 			case "no leak" -> ordered().with("dispatch.max-leaked", 0);
 			case "max-age" -> ordered().with("max-age", "20s");
-			default -> ordered().with("retry.max-attempts", 1);
+			default -> limitedTo(1);
 		}, MINUTE);
 		this.world.run(45_000);
 		if (feature.equals("merge")) {
@@ -105,7 +105,7 @@ class StuckCallTests {
 	@ParameterizedTest
 	@CsvSource({ "1, 0, 1", "1000, 0, 0", "1, 1, 1" })
 	void skipFreesTheKey(int attempts, int skipped, int maxLeaked) {
-		start(ordered().with("retry.max-attempts", attempts).with("dispatch.max-leaked", maxLeaked), MINUTE);
+		start(limitedTo(attempts).with("dispatch.max-leaked", maxLeaked), MINUTE);
 		this.world.isWatched = false;
 		this.world.run(40_000);
 
@@ -119,7 +119,7 @@ class StuckCallTests {
 
 	@Test
 	void skipOfTheWholeKeyFreesIt() {
-		start(ordered().with("retry.max-attempts", 1), MINUTE);
+		start(limitedTo(1), MINUTE);
 		this.world.isWatched = false;
 		this.world.run(40_000);
 		Trip later = this.world.send(1, (trip, number) -> trip.key = "acct-7").get(0);
@@ -185,7 +185,7 @@ class StuckCallTests {
 	@Variant(of = "keyWaitsAlthoughItsRecordIsADeadLetter")
 	@ValueSource(ints = { 1, 1_000 })
 	void otherKeysRunWhenTheWindowFillsBehindTheKey(int attempts) {
-		start(ordered().with("retry.max-attempts", attempts), 5 * MINUTE);
+		start(limitedTo(attempts), 5 * MINUTE);
 		this.world.isWatched = false;
 		this.world.run(40_000);
 
@@ -334,6 +334,11 @@ class StuckCallTests {
 		assertWaitsForTheCall(this.account.get(0));
 		this.world.finish(MINUTE);
 		assertThat(startsOfAccount()).containsExactly(0, 0, 1, 2);
+	}
+
+	/** Timeouts end after so many attempts. */
+	private static Setup limitedTo(int attempts) {
+		return ordered().with("retry.max-attempts", attempts).with("retry.give-up-after", "0s");
 	}
 
 	private static Setup ordered() {

@@ -149,18 +149,6 @@ final class Trip {
 	/** Start of its first call that it has made fail, or that has timed out. */
 	long failingSince = NEVER;
 
-	/** Its first attempt that timed out alone because its service hung, or null. */
-	Handler.Run hungIn;
-
-	/** When it did. */
-	long hung;
-
-	/**
-	 * Unfinished records of its lane that had done so on its instance before its last
-	 * timeout.
-	 */
-	long hungBeside;
-
 	/** Whether it was sent before a deployment that changed the order. */
 	boolean hadOtherOrder;
 

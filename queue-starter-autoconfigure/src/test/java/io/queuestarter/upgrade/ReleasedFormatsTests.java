@@ -12,7 +12,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-import io.queuestarter.internal.engine.delivery.Digests;
 import io.queuestarter.internal.engine.delivery.range.HandoverNotice;
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
@@ -20,6 +19,7 @@ import io.queuestarter.internal.engine.ledger.AckedSetText;
 import io.queuestarter.internal.engine.ledger.CopyMark;
 import io.queuestarter.internal.engine.ledger.CrashMark;
 import io.queuestarter.internal.engine.ledger.DeferredKey;
+import io.queuestarter.internal.engine.ledger.Digests;
 import io.queuestarter.internal.engine.ledger.HandoverMark;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 import io.queuestarter.internal.engine.ledger.PartitionStamp;

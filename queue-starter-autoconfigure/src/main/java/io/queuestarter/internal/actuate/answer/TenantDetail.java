@@ -18,7 +18,7 @@ import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.control.commands.TenantEndings;
 import io.queuestarter.internal.control.commands.TenantPlan;
-import io.queuestarter.internal.engine.delivery.Digests;
+import io.queuestarter.internal.engine.ledger.Digests;
 import io.queuestarter.internal.engine.pace.TenantDirective;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.view.report.status.Report;

@@ -14,7 +14,7 @@ import io.queuestarter.internal.control.commands.TenantCommand;
 import io.queuestarter.internal.control.commands.TenantEndings;
 import io.queuestarter.internal.control.commands.TenantPlan;
 import io.queuestarter.internal.engine.admission.KeyOutcome;
-import io.queuestarter.internal.engine.delivery.Digests;
+import io.queuestarter.internal.engine.ledger.Digests;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.view.report.EndedCount;
 import io.queuestarter.internal.view.report.verdict.Group;

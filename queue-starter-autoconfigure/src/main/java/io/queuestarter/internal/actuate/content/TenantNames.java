@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.control.commands.TenantPlan;
-import io.queuestarter.internal.engine.delivery.Digests;
 import io.queuestarter.internal.engine.dispatch.TenantLoad;
+import io.queuestarter.internal.engine.ledger.Digests;
 import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;

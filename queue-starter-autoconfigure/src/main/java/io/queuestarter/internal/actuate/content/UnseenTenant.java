@@ -22,7 +22,7 @@ import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.internal.base.names.Spelling;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.commands.TenantPlan;
-import io.queuestarter.internal.engine.delivery.Digests;
+import io.queuestarter.internal.engine.ledger.Digests;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.view.report.status.TenantStatus;
 

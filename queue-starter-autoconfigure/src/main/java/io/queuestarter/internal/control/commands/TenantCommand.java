@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.base.names.WrittenRate;
-import io.queuestarter.internal.engine.delivery.Digests;
+import io.queuestarter.internal.engine.ledger.Digests;
 import io.queuestarter.internal.engine.pace.TenantDirective;
 
 /**

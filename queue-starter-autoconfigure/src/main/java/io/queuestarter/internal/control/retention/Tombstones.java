@@ -20,8 +20,8 @@ import io.queuestarter.internal.control.browse.scan.StoppedBy;
 import io.queuestarter.internal.control.retention.PartitionExpiry.Waiting;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
-import io.queuestarter.internal.engine.delivery.Digests;
 import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
+import io.queuestarter.internal.engine.ledger.Digests;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**

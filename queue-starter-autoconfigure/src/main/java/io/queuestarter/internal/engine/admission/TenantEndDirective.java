@@ -9,11 +9,11 @@ import org.apache.kafka.common.TopicPartition;
 import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.internal.engine.delivery.Digests;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.delivery.headers.Provenance;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.journal.OperatorAction;
+import io.queuestarter.internal.engine.ledger.Digests;
 
 /**
  * An operator's order to skip or dead-letter the records that one tenant had at the time

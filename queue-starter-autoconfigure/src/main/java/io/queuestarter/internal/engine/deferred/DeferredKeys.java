@@ -14,11 +14,11 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
-import io.queuestarter.internal.engine.delivery.Digests;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.ledger.DeferredKey;
+import io.queuestarter.internal.engine.ledger.Digests;
 
 /**
  * The strategy of a source partition with key order: the backlog of a failing or busy key

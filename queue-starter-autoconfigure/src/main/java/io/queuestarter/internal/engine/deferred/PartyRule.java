@@ -13,10 +13,10 @@ import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.base.context.StoredHeaders;
-import io.queuestarter.internal.engine.delivery.Digests;
 import io.queuestarter.internal.engine.delivery.headers.HeaderHistory;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.ledger.AckedSet;
+import io.queuestarter.internal.engine.ledger.Digests;
 
 /**
  * Divides the copies of a side partition into <em>parties</em>, whose records wait for

@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.Ordering;
 import io.queuestarter.internal.engine.dispatch.TaskOrder;
+import io.queuestarter.internal.engine.ledger.Digests;
 
 /**
  * Defines which deliveries (polled records) of an ordered queue must run one after the

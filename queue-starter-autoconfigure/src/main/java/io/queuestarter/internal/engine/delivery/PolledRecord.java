@@ -16,6 +16,7 @@ import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
+import io.queuestarter.internal.engine.ledger.Digests;
 
 /**
  * The part of a {@link Delivery} that describes the polled record: its partition and

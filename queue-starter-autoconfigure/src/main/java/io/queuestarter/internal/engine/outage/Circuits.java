@@ -26,7 +26,7 @@ import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.base.log.Errors;
 import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.base.log.Text;
-import io.queuestarter.internal.engine.delivery.Digests;
+import io.queuestarter.internal.engine.ledger.Digests;
 
 /**
  * The circuit breakers of one lane of a queue: a common breaker, and one for each circuit

@@ -12,8 +12,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 import io.queuestarter.internal.base.clock.TimeSource;
-import io.queuestarter.internal.engine.delivery.Digests;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
+import io.queuestarter.internal.engine.ledger.Digests;
 
 /**
  * The delays that the busy services of one lane's tenants have asked for, on this

@@ -9,10 +9,10 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.internal.engine.delivery.Digests;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.dispatch.Obstacle;
 import io.queuestarter.internal.engine.dispatch.TenantGate;
+import io.queuestarter.internal.engine.ledger.Digests;
 
 /**
  * Holds the tenants of one lane in its dispatcher: for the {@link TenantRates} of the

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.QueueTenantRate;
 import io.queuestarter.internal.base.clock.TimeSource;
-import io.queuestarter.internal.engine.delivery.Digests;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
+import io.queuestarter.internal.engine.ledger.Digests;
 import io.queuestarter.internal.engine.pace.TenantBudget.Answer;
 
 /**

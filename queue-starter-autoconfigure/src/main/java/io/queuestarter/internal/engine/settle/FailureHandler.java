@@ -143,8 +143,7 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 		addToRecord(attempt, failure, history, decision, nowNanos);
 		Duration asked = delayOfService(attempt, failure);
 		if (asked != null && asked.isPositive()) {
-			this.refusals.hold(attempt, failure.error(), evidence.scope(), FailedRecords.withinBusyLimits(asked),
-					isFirstRefusal, nowNanos);
+			holdOthers(attempt, failure, evidence.scope(), FailedRecords.withinBusyLimits(asked), isFirstRefusal);
 		}
 		if (decision.lowersLimit()) {
 			lowerLimit(attempt, failure, evidence, nowNanos);
@@ -164,6 +163,16 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 			case RETRY, PAUSE -> this.failedRecords.retry(attempt, failure, description);
 			case DEAD_LETTER -> this.failedRecords.deadLetter(attempt, failure, attempt.attempt(), description);
 			case KEEP -> this.failedRecords.keep(attempt, failure, description);
+		}
+	}
+
+	/** Lets other records wait for the delay that a service has asked for. */
+	private void holdOthers(Attempt attempt, AttemptFailure failure, Scope concerned, Duration delay, boolean isFirst) {
+		if (this.refusals.hasTenants()) {
+			this.refusals.holdTenant(attempt, concerned, delay, this.time.nanoTime());
+		}
+		else if (!repeatsBatches() || !this.health.isAmongFirstFailedBatches(attempt)) {
+			attempt.circuit().refused(failure.error(), isFirst, delay, this.health.trafficOf(attempt));
 		}
 	}
 

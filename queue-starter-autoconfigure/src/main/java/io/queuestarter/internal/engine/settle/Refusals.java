@@ -3,6 +3,7 @@ package io.queuestarter.internal.engine.settle;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -85,22 +86,20 @@ final class Refusals {
 		this.delays = tenantDelays;
 	}
 
+	boolean hasTenants() {
+		return this.delays != null;
+	}
+
 	/**
 	 * Starts no record of the refused tenant for the delay that its service has asked
 	 * for. With circuit keys, its records for other services continue, and a service that
-	 * refuses many tenants is left to the limit of its key. Without tenants, the circuit
-	 * decides.
+	 * refuses many tenants is left to the limit of its key.
 	 * @param concerned the result of {@link #count}
-	 * @param isFirst whether the record was never refused before
 	 */
-	void hold(Attempt attempt, Throwable error, Scope concerned, Duration delay, boolean isFirst, long nowNanos) {
-		TenantDelays tenants = this.delays;
+	void holdTenant(Attempt attempt, Scope concerned, Duration delay, long nowNanos) {
 		ScopeId scope = narrowestScopeOf(attempt);
-		if (tenants == null) {
-			attempt.circuit().refused(error, isFirst, delay, new DispatchedTraffic(this.dispatcher, attempt.circuit()));
-		}
-		else if (scope.wholeTenant() != null) {
-			tenants.holdFor(attempt.delivery().tenant(), delay);
+		if (scope.wholeTenant() != null) {
+			Objects.requireNonNull(this.delays).holdFor(attempt.delivery().tenant(), delay);
 		}
 		else if (concerned == Scope.TENANT) {
 			this.scopeLimits.holdUntil(scope, nowNanos + delay.toNanos());

@@ -168,7 +168,7 @@ final class ServiceHealth {
 	 * Counts a failed batch, and returns whether too few have failed in a row to suspect
 	 * their service. The records of one batch would be enough for a pause.
 	 */
-	private boolean isAmongFirstFailedBatches(Attempt attempt) {
+	boolean isAmongFirstFailedBatches(Attempt attempt) {
 		SharedCall call = attempt.sharedCall();
 		return call != null && call.numberInRow(this.failedBatches::incrementAndGet) <= BatchMembership.FREE_FAILURES;
 	}
@@ -309,7 +309,7 @@ final class ServiceHealth {
 				delivery.tenantOrNull());
 	}
 
-	private Traffic trafficOf(Attempt attempt) {
+	Traffic trafficOf(Attempt attempt) {
 		return new DispatchedTraffic(this.dispatcher, attempt.circuit());
 	}
 

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 
 import org.springframework.jdbc.core.JdbcTemplate;
 
-import io.queuestarter.internal.engine.delivery.Digests;
+import io.queuestarter.internal.engine.ledger.Digests;
 
 /**
  * The rows of an inbox table that say how long a queue needs its ids, if that is longer

@@ -32,7 +32,7 @@ import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.thread.QueueThreads;
-import io.queuestarter.internal.engine.delivery.Digests;
+import io.queuestarter.internal.engine.ledger.Digests;
 import io.queuestarter.internal.spring.jdbc.TableCheck;
 
 /**

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import io.queuestarter.QueueListener;
 import io.queuestarter.actuate.OpenApi;
 import io.queuestarter.internal.control.QueueControl;
-import io.queuestarter.internal.engine.delivery.Digests;
+import io.queuestarter.internal.engine.ledger.Digests;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Checkout;
 import io.queuestarter.testkit.Http;

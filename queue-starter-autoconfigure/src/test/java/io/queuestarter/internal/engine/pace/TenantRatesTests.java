@@ -14,9 +14,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.QueueTenantRate;
-import io.queuestarter.internal.engine.delivery.Digests;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.dispatch.Tenancy;
+import io.queuestarter.internal.engine.ledger.Digests;
 import io.queuestarter.test.ManualClock;
 
 import static org.assertj.core.api.Assertions.assertThat;

@@ -75,7 +75,7 @@ class SettlerConcurrencyTests {
 				(delivery, slot) -> run(settler[0], delivery, slot), () -> {
 				});
 		settler[0] = new Settler("orders",
-				new FailureRule(1, Duration.ofHours(1), new ExceptionTypes(List.of(), List.of()), Holding.OFF),
+				new FailureRule(1, Duration.ZERO, new ExceptionTypes(List.of(), List.of()), Holding.OFF),
 				new Backoff(Duration.ofDays(1), 1, Duration.ofDays(1), 1, () -> 1),
 				new Routes(new SideTopics(null, (topic) -> true), "{topic}-dlq"),
 				(delivery, failure, destination) -> this.parked.incrementAndGet(), dispatcher,

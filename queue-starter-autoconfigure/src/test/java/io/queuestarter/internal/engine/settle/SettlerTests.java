@@ -662,7 +662,7 @@ class SettlerTests {
 		dispatch();
 
 		for (int attempt = 1; attempt <= 3; attempt++) {
-			passTime(Duration.ofSeconds(30));
+			passTime(Duration.ofMinutes(30));
 			this.settler.runPeriodicChecks();
 			passTime(Duration.ofSeconds(1));
 		}
@@ -688,7 +688,7 @@ class SettlerTests {
 			assertThat(lines.texts(Level.WARN).get(0)).startsWith("Queue 'orders': orders-0@")
 				.contains(" attempt 1 timed out; next attempt in ");
 			assertThat(lines.texts(Level.WARN).get(1))
-				.endsWith(" ms (counted towards retry.max-attempts), and 1 more since the last such line");
+				.endsWith(" ms (counted as an outage), and 1 more since the last such line");
 			assertThat(lines.stacks(Level.WARN)).isZero();
 		}
 	}

@@ -3,8 +3,8 @@ package io.queuestarter.internal.control.jobs.order;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.internal.engine.delivery.Digests;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
+import io.queuestarter.internal.engine.ledger.Digests;
 
 /**
  * What decides whether a letter is superseded.

@@ -10,8 +10,8 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.admission.Lane;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
-import io.queuestarter.internal.engine.delivery.Digests;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
+import io.queuestarter.internal.engine.ledger.Digests;
 import io.queuestarter.internal.engine.reread.Pass;
 
 /**

@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.internal.engine.delivery.Digests;
+import io.queuestarter.internal.engine.ledger.Digests;
 
 /** Selects keys that an operator wants to see, whether they are listed or not. */
 public sealed interface KeyQuestion {

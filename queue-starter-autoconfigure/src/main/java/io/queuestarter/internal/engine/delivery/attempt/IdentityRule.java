@@ -11,10 +11,10 @@ import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.context.LenientHeaders;
-import io.queuestarter.internal.engine.delivery.Digests;
 import io.queuestarter.internal.engine.delivery.headers.HeaderHistory;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
+import io.queuestarter.internal.engine.ledger.Digests;
 
 /**
  * Derives the id of a record, a UUID by which handlers and the inbox recognize a repeat.

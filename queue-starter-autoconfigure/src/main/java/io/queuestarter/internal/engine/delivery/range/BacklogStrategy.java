@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.internal.engine.delivery.Digests;
+import io.queuestarter.internal.engine.ledger.Digests;
 
 /**
  * What happens to a backlog in one partition: it moves aside to another topic, or it

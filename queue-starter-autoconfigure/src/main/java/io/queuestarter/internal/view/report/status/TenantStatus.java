@@ -11,7 +11,7 @@ import java.util.Objects;
 
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.internal.engine.delivery.Digests;
+import io.queuestarter.internal.engine.ledger.Digests;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**

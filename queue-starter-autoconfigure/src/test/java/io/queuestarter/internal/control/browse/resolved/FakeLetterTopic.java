@@ -5,6 +5,7 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
@@ -14,9 +15,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.Config;
+import org.apache.kafka.clients.admin.DescribeConfigsResult;
 import org.apache.kafka.clients.admin.DescribeTopicsResult;
 import org.apache.kafka.clients.admin.ListOffsetsOptions;
 import org.apache.kafka.clients.admin.ListOffsetsResult;
@@ -38,6 +42,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.config.ConfigResource;
 
 import io.queuestarter.internal.base.cluster.ClientFactory;
 import io.queuestarter.internal.base.cluster.Clusters;
@@ -101,6 +106,12 @@ public final class FakeLetterTopic extends ClientFactory {
 		return this.appended.stream().filter((record) -> record.partition() == partition.partition());
 	}
 
+	private static DescribeConfigsResult withoutSettings(Collection<ConfigResource> topics) {
+		return new DescribeConfigsResult(topics.stream()
+			.collect(Collectors.toMap((topic) -> topic, (topic) -> KafkaFuture.completedFuture(new Config(List.of()))))) {
+		};
+	}
+
 	private long end(TopicPartition partition, IsolationLevel isolation) {
 		long end = LETTERS + records(partition).count();
 		return (isolation != IsolationLevel.READ_COMMITTED) ? end : Math.min(end, this.openTransactionOffset);
@@ -111,6 +122,7 @@ public final class FakeLetterTopic extends ClientFactory {
 		InvocationHandler admin = (proxy, method, args) -> switch (method.getName()) {
 			case "describeTopics" -> describe();
 			case "listOffsets" -> offsets((Map<TopicPartition, OffsetSpec>) args[0], (ListOffsetsOptions) args[1]);
+			case "describeConfigs" -> withoutSettings((Collection<ConfigResource>) args[0]);
 			default -> throw new UnsupportedOperationException(method.getName());
 		};
 		return (Admin) Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] { Admin.class }, admin);

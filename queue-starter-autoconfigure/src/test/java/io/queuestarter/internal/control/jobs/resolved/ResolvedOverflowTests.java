@@ -38,7 +38,7 @@ class ResolvedOverflowTests {
 		this.log.save();
 		this.log.close();
 
-		assertThat(this.group.topic.appended).hasSize(2);
+		assertThat(this.group.topic.appended).as("two for the commit, and two for the backup").hasSize(4);
 		assertStored(MANY);
 		assertThat(this.group.topic.openClients).isZero();
 	}

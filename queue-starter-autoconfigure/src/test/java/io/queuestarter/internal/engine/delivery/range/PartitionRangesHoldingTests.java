@@ -15,7 +15,6 @@ import io.queuestarter.internal.engine.deferred.Deferring;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
-import io.queuestarter.internal.engine.delivery.Digests;
 import io.queuestarter.internal.engine.delivery.StartRequest;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
@@ -23,6 +22,7 @@ import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.ledger.CrashMark;
 import io.queuestarter.internal.engine.ledger.DeferredKey;
+import io.queuestarter.internal.engine.ledger.Digests;
 import io.queuestarter.internal.engine.ledger.HandoverMark;
 import io.queuestarter.testkit.Records;
 

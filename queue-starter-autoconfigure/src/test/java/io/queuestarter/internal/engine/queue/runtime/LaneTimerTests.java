@@ -32,6 +32,8 @@ class LaneTimerTests {
 	@BeforeEach
 	void becomeEmpty() {
 		this.timer.start(PERIOD);
+		assertThat(checksIn(60)).as("before the first record").isZero();
+		this.timer.markBusy();
 		assertThat(checksIn(11)).isEqualTo(101);
 	}
 

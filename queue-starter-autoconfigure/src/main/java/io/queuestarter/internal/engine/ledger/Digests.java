@@ -1,4 +1,4 @@
-package io.queuestarter.internal.engine.delivery;
+package io.queuestarter.internal.engine.ledger;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -7,8 +7,6 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 
 import org.jspecify.annotations.Nullable;
-
-import io.queuestarter.internal.engine.ledger.DeferredKey;
 
 /**
  * Replaces long keys and tenant names with their SHA-256 digest, which is enough to
@@ -23,7 +21,7 @@ public final class Digests {
 	private Digests() {
 	}
 
-	static byte[] ifLong(byte[] value) {
+	public static byte[] ifLong(byte[] value) {
 		return (value.length > MAX_PLAIN_LENGTH) ? sha256().digest(value) : value;
 	}
 
