@@ -85,6 +85,7 @@ kafka-queue:
             timeout: 500ms
             retry:
               max-attempts: 1
+              give-up-after: 0s
             dlq:
               topic: "{topic}-test-dlq"
 

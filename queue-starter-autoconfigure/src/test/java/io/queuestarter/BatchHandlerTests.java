@@ -223,6 +223,7 @@ class BatchHandlerTests {
 
 		try (QueueApp app = app(Hanging.class, topic).with("kafka-queue.listeners.batch.timeout", "1s")
 			.with("kafka-queue.listeners.batch.retry.max-attempts", 1)
+			.with("kafka-queue.listeners.batch.retry.give-up-after", "0s")
 			.start()) {
 			DeadLetter letter = DeadLetter.awaitOne(topic);
 			QueueApp.eventually().until(() -> Broker.committedSum(topic, topic) == 3);

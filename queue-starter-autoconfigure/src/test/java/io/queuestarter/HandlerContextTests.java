@@ -125,6 +125,7 @@ class HandlerContextTests {
 
 		try (QueueApp app = app(topic, "platform").with("kafka-queue.listeners.context.retry.max-attempts", 2)
 			.with("kafka-queue.listeners.context.timeout", "1s")
+			.with("kafka-queue.listeners.context.retry.give-up-after", "0s")
 			.prepare((context) -> context.registerBean(Tracer.class))
 			.start()) {
 			Tracer tracer = app.bean(Tracer.class);
@@ -157,6 +158,7 @@ class HandlerContextTests {
 
 		try (QueueApp app = app(topic, "platform").with("kafka-queue.listeners.context.retry.max-attempts", 2)
 			.with("kafka-queue.listeners.context.timeout", "1s")
+			.with("kafka-queue.listeners.context.retry.give-up-after", "0s")
 			.with("kafka-queue.listeners.context.retry.max-attempts", 1)
 			.prepare((context) -> context.registerBean(Tracer.class))
 			.start(); LogLines lines = LogLines.of("io.queuestarter", Level.DEBUG)) {
@@ -218,6 +220,7 @@ class HandlerContextTests {
 		try (QueueApp app = app(AsyncHandler.class, topic, "platform")
 			.prepare((context) -> context.registerBean(Tracer.class))
 			.with("kafka-queue.listeners.context.timeout", "1s")
+			.with("kafka-queue.listeners.context.retry.give-up-after", "0s")
 			.with("kafka-queue.listeners.context.retry.max-attempts", 1)
 			.start()) {
 			Tracer tracer = app.bean(Tracer.class);

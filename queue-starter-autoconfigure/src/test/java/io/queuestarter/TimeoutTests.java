@@ -44,7 +44,9 @@ class TimeoutTests {
 			Broker.send(topic, null, "good");
 		}
 
-		try (QueueApp app = app(Blocking.class, topic)) {
+		try (QueueApp app = withThreeTimeouts(Blocking.class, topic)
+			.with("kafka-queue.defaults.retry.give-up-after", "1h")
+			.start()) {
 			Queue queue = app.queue("timeout");
 			QueueApp.eventually().until(() -> queue.outcomes().timedOutCount() >= 4 * 20);
 
@@ -192,7 +194,8 @@ class TimeoutTests {
 		return QueueApp.of(handler)
 			.with("topic", topic)
 			.with("kafka-queue.defaults.timeout", "1s")
-			.with("kafka-queue.defaults.retry.max-attempts", 3);
+			.with("kafka-queue.defaults.retry.max-attempts", 3)
+			.with("kafka-queue.defaults.retry.give-up-after", "0s");
 	}
 
 	private static void awaitCommitted(String topic, long offset) {

@@ -100,7 +100,7 @@ final class Handler {
 		long millis = runs.stream().mapToLong((run) -> run.trip().millis).max().orElseThrow();
 		boolean isUnanswered = runs.stream().anyMatch((run) -> this.world.hanging.contains(run.trip().tenant));
 		boolean hangs = isUnanswered || runs.stream().anyMatch((run) -> run.trip().hangs);
-		
+
 		if (!hangs && runs.stream().anyMatch((run) -> run.trip().extendsTimeout)) {
 			runs.forEach((run) -> run.attempt().extend(Duration.ofMillis(3 * millis)));
 		}

@@ -289,8 +289,10 @@ class DeadLetterActionsTests {
 
 	@Test
 	void whatConcernsEverythingIsConfirmed() {
-		letter("purging", "order-1", "com.acme.Declined");
-		letter("purging", "order-2", "com.acme.Expired");
+		Consumer<Headers> own = (headers) -> headers.add(KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP,
+				Broker.bytes(topic("purging")));
+		letter("purging", "order-1", "com.acme.Declined", own);
+		letter("purging", "order-2", "com.acme.Expired", own);
 		String topic = topic("purging") + "-dlq";
 		String plan = post("purging", "action", "purge").at("/planId");
 
@@ -319,7 +321,7 @@ class DeadLetterActionsTests {
 				post("purging", "action", "purge", "dryRun", false, "planId", plan, "confirm", "delete " + topic)
 					.at("/job/id"));
 		assertThat(deleted.moved()).isEqualTo(1);
-		assertThat(Broker.records(topic)).isEmpty();
+		assertThat(Broker.letters(topic)).isEmpty();
 		assertThat(records("purging", "purge", "moved")).isEqualTo("2.0");
 	}
 

@@ -77,7 +77,7 @@ class PurgeOfAllTests {
 
 				RigService.patiently().until(() -> bytesOnDisk(admin) < 1_000);
 				RigService.patiently()
-					.untilAsserted(() -> assertThat(Broker.letters(broker.bootstrap(), "trips-dlq"))
+					.untilAsserted(() -> assertThat(Broker.records(broker.bootstrap(), "trips-dlq"))
 						.map(ConsumerRecord::offset)
 						.containsExactly(1_001L));
 			}

@@ -50,7 +50,8 @@ class ResolvedGroupMemberTests {
 					.satisfies((member) -> assertThat(member.clientId()).contains("first")));
 			first.close();
 			QueueApp.eventually().until(() -> members.get().isEmpty());
-			assertThat(Broker.committedOffset(topic + ".dlq", topic + "-dlq", 0)).isEqualTo(2);
+			assertThat(Broker.committedOffset(topic + ".dlq", topic + "-dlq", 0))
+				.isGreaterThan(Broker.letters(topic + "-dlq").getLast().offset());
 		}
 	}
 

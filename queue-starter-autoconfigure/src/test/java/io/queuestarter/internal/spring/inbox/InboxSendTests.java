@@ -98,13 +98,12 @@ class InboxSendTests {
 			.untilAsserted(() -> assertThat(http.get("queuesearch/payments?key=large").body())
 				.contains("PARTLY_COMMITTED", "\"mayHaveRun\":true"));
 
-		// A merge that overtakes the dead-letter listener writes a note among the
-		// letters.
 		awaitListener(1);
 		http.runJob("payments", Map.of("action", "merge", "target", "source", "offsets", "0@0"));
 		awaitListener(2);
+		String second = "0@" + DeadLetter.await(TOPIC, 2).get(1).record().offset();
 		QueueApp.eventually()
-			.until(() -> http.post("queuedlq/payments", Map.of("action", "merge", "offsets", "0@1", "dryRun", "false"))
+			.until(() -> http.post("queuedlq/payments", Map.of("action", "merge", "offsets", second, "dryRun", "false"))
 				.status() == 202);
 
 		assertThat(DeadLetter.await(TOPIC, 3)).extracting(DeadLetter::exception)
@@ -174,7 +173,8 @@ class InboxSendTests {
 	}
 
 	private static void awaitListener(int letters) {
-		QueueApp.eventually().until(() -> Broker.committedSum(TOPIC + ".letters", TOPIC + "-dlq") == letters);
+		long offset = DeadLetter.await(TOPIC, letters).get(letters - 1).record().offset();
+		QueueApp.eventually().until(() -> Broker.committedSum(TOPIC + ".letters", TOPIC + "-dlq") > offset);
 	}
 
 	private static List<String> booked(String prefix) {

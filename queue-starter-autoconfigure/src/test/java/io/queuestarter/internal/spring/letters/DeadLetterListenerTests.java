@@ -243,6 +243,7 @@ class DeadLetterListenerTests {
 			.with("spring.kafka.consumer.auto-offset-reset", "earliest")
 			.with("kafka-queue.listeners.charges.retry.rule", "queue")
 			.with("kafka-queue.listeners.charges.retry.max-attempts", "1")
+			.with("kafka-queue.listeners.charges.retry.give-up-after", "0s")
 			.with("kafka-queue.listeners.charges.timeout", "10s")
 			.with("kafka-queue.listeners.charges-letters.timeout", "10s")
 			.start()) {

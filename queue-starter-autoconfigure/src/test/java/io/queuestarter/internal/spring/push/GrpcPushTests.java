@@ -131,7 +131,10 @@ class GrpcPushTests {
 		this.service.answering((call) -> null);
 		this.push.send("one");
 
-		try (QueueApp app = this.push.to(this.service.url()).with(PushApp.QUEUE + "timeout", "1s").start()) {
+		try (QueueApp app = this.push.to(this.service.url())
+			.with(PushApp.QUEUE + "timeout", "1s")
+			.with(PushApp.QUEUE + "retry.give-up-after", "0s")
+			.start()) {
 			assertThat(DeadLetter.awaitOne(this.push.topic()).reason()).isEqualTo("timeout");
 			assertThat(this.service.calls()).isNotEmpty()
 				.allMatch((call) -> call.deadline().timeRemaining(TimeUnit.MILLISECONDS) <= 1000);

@@ -75,8 +75,8 @@ public final class ResolvedBackup {
 	}
 
 	/**
-	 * The offsets that are listed by the notes from an offset on, and by those that this
-	 * process has read before.
+	 * The offsets of the notes from an offset on, and those that they list. That includes
+	 * the notes that this process has read before.
 	 */
 	public OffsetRanges listed(LetterSource source, TopicPartition partition, PartitionStamp stamp, LogSpan log,
 			long from, Duration timeout) {
@@ -86,6 +86,13 @@ public final class ResolvedBackup {
 						&& known.logEnd <= log.end()) ? known : new Search(key, stamp, from));
 		search.logEnd = log.end();
 		return (log.size() == 0) ? OffsetRanges.EMPTY : search.proceed(source, log, timeout);
+	}
+
+	private static OffsetRanges withItself(OffsetRanges listed, long note) {
+		OffsetRanges.Builder all = new OffsetRanges.Builder();
+		all.addAllFrom(listed.below(note), 0);
+		all.add(note, note);
+		return all.build();
 	}
 
 	private record Key(String group, TopicPartition partition) {
@@ -154,7 +161,8 @@ public final class ResolvedBackup {
 					if (record.isNote() && writerOf(this.key.group()).equals(record.group())) {
 						ResolvedNotes.textOf(record.record())
 							.filter((text) -> text.stamp().equals(this.stamp))
-							.ifPresent((text) -> found.add(text.set().settled().shifted(-1).below(record.offset())));
+							.ifPresent(
+									(text) -> found.add(withItself(text.set().settled().shifted(-1), record.offset())));
 					}
 				});
 				this.listed = OffsetRanges.union(found);

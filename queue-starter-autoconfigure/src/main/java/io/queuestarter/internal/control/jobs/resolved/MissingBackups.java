@@ -45,10 +45,13 @@ public final class MissingBackups {
 		}
 	}
 
-	/** A note lies behind all that it lists. */
+	/**
+	 * A note lies behind all that it lists, and may itself be the last resolved offset.
+	 */
 	private static boolean isListed(LetterSource source, TopicPartition partition, PartitionStamp stamp, LogSpan span,
 			OffsetRanges resolved) {
-		OffsetRanges listed = ResolvedBackup.of(source).listed(source, partition, stamp, span, resolved.end(), TIMEOUT);
+		OffsetRanges listed = ResolvedBackup.of(source)
+			.listed(source, partition, stamp, span, resolved.end() - 1, TIMEOUT);
 		return OffsetRanges.union(List.of(listed, resolved.between(span.start(), span.end()))).equals(listed);
 	}
 

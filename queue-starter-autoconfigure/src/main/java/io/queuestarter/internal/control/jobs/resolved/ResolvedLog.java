@@ -327,8 +327,11 @@ public final class ResolvedLog implements AutoCloseable {
 		});
 	}
 
-	/** After a failure, {@link MissingBackups} writes the backup later. */
-	private void backUp() {
+	/**
+	 * Returns whether it has written a note. After a failure, {@link MissingBackups}
+	 * writes the backup later.
+	 */
+	private boolean backUp() {
 		int written = 0;
 		try {
 			for (TopicPartition partition : List.copyOf(this.withoutBackup)) {
@@ -337,7 +340,13 @@ public final class ResolvedLog implements AutoCloseable {
 					.requireNonNull(this.source.cluster().topics().spans(List.of(partition)).get(partition));
 				List<ProducerRecord<byte[], byte[]>> backup = of(partition).backup(this.source.group(), partition, log);
 				if (!backup.isEmpty()) {
-					this.notes.send(partition, backup);
+					LogSpan sent = this.notes.send(partition, backup);
+					// Monitoring would take the note for a lag. Between several notes,
+					// there
+					// may be letters.
+					if (sent.size() == 1) {
+						of(partition).add(sent.start(), sent.start());
+					}
 				}
 				written = Math.max(written, backup.size());
 				this.withoutBackup.remove(partition);
@@ -348,14 +357,19 @@ public final class ResolvedLog implements AutoCloseable {
 					this.source.queue(), ex.getMessage());
 		}
 		this.backupNanos = this.time.nanoTime() + Math.max(1, written) * BACKUP_INTERVAL.toNanos();
+		return written > 0;
 	}
 
 	@Override
 	public void close() {
-		if (this.unsaved == 0) {
-			backUp();
+		try (this.notes) {
+			if (this.unsaved == 0 && backUp() && !this.inFlight && tryCheck()) {
+				saveAll();
+			}
 		}
-		this.notes.close();
+		catch (QueueException | KafkaException ex) {
+			LOGGER.debug("Queue '{}' could not commit past its note; the next job does", this.source.queue(), ex);
+		}
 	}
 
 }

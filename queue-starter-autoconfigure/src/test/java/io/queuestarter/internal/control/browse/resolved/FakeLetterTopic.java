@@ -108,7 +108,8 @@ public final class FakeLetterTopic extends ClientFactory {
 
 	private static DescribeConfigsResult withoutSettings(Collection<ConfigResource> topics) {
 		return new DescribeConfigsResult(topics.stream()
-			.collect(Collectors.toMap((topic) -> topic, (topic) -> KafkaFuture.completedFuture(new Config(List.of()))))) {
+			.collect(Collectors.toMap((topic) -> topic,
+					(topic) -> KafkaFuture.completedFuture(new Config(List.of()))))) {
 		};
 	}
 

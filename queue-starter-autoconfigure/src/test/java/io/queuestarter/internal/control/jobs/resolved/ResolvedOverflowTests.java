@@ -40,7 +40,7 @@ class ResolvedOverflowTests {
 
 		assertThat(this.group.topic.appended).as("two for the commit, and two for the backup").hasSize(4);
 		assertStored(MANY);
-		assertThat(this.group.topic.openClients).isZero();
+		assertThat(this.group.topic.openClients).as("the reader that the cluster keeps").isOne();
 	}
 
 	@Test
