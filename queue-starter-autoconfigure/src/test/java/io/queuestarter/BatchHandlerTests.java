@@ -247,6 +247,7 @@ class BatchHandlerTests {
 			.with("kafka-queue.listeners.batch.retry.max-attempts", 3)
 			.with("kafka-queue.listeners.batch.batch.size", 2)
 			.with("kafka-queue.listeners.batch.ledger.capacity", 20)
+			.with("kafka-queue.listeners.batch.retry.give-up-after", "0s")
 			.start()) {
 			Hanging handler = app.bean(Hanging.class);
 			QueueApp.eventually().until(() -> handler.batches.contains(List.of("a", "hang")));
