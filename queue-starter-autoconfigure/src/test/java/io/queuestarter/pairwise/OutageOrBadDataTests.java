@@ -111,8 +111,11 @@ class OutageOrBadDataTests {
 	}
 
 	@Test
-	void recordsThatHangInEveryKeyAreDeadLettered() {
-		World world = new Setup().with("ordering", "key").with("retry.max-attempts", 10).start();
+	void recordsThatHangInEveryKeyAreDeadLetteredIfNoOutageIsAwaited() {
+		World world = new Setup().with("ordering", "key")
+			.with("retry.max-attempts", 10)
+			.with("retry.give-up-after", "0s")
+			.start();
 		world.isWatched = false;
 		SmallService never = new SmallService(10_000, () -> 60 * MINUTE);
 		List<Trip> trips = world.send(1_200, (trip, number) -> {
@@ -129,15 +132,16 @@ class OutageOrBadDataTests {
 	@Test
 	void recordsThatHangOneAfterAnotherAreDeadLettered() {
 		World world = new Setup().with("ordering", "partition").with("retry.max-attempts", 10).start();
+		world.step = 2_000;
 		world.isWatched = false;
 		SmallService never = new SmallService(10_000, () -> 60 * MINUTE);
 		List<Trip> trips = world.send(100, (trip, number) -> {
 			trip.key = "card" + number;
-			trip.service = (number < 6) ? never : null;
+			trip.service = (number < 2) ? never : null;
 		});
 
-		// Six records, each with ten timeouts and their delays.
-		world.finish(33 * MINUTE);
+		// Each has the default give-up-after, and a last delay.
+		world.finish(135 * MINUTE);
 
 		assertThat(trips).allMatch((trip) -> (trip.letter != null) == (trip.service != null));
 	}
