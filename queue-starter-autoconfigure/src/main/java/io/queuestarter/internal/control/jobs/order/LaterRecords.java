@@ -319,8 +319,10 @@ public final class LaterRecords {
 
 	/** The letters outside the job that can still run, and must do so before a letter. */
 	public Stream<Position> earlierThan(KeyedLetter letter) {
-		return Stream.ofNullable(this.earlier)
-			.flatMap((all) -> all.before(letter))
+		if (this.earlier == null) {
+			return Stream.empty();
+		}
+		return this.earlier.before(letter)
 			.filter((other) -> !isSuperseded(other.keyed()) && storedCopyOf(other.position(), other.keyed()) == null)
 			.map(EarlierLetters.Earlier::position);
 	}
