@@ -74,8 +74,10 @@ class OutageTests {
 			Broker.send(topic, null, "hangs " + number);
 		}
 
-		// Ten timeouts would take over five minutes; OverloadTests simulates them.
-		try (QueueApp app = app(topic).with("kafka-queue.defaults.retry.max-attempts", 3).start()) {
+		// By default, they would be retried for an hour; OverloadTests simulates that.
+		try (QueueApp app = app(topic).with("kafka-queue.defaults.retry.max-attempts", 3)
+			.with("kafka-queue.defaults.retry.give-up-after", "0s")
+			.start()) {
 			Services services = app.bean(Services.class);
 			QueueApp.eventually().until(() -> app.queue("charges").figures().inFlight() == 60);
 			int sent = send(topic, MINUTE.plusSeconds(35), (number) -> "visa " + number);
@@ -83,7 +85,6 @@ class OutageTests {
 			QueueApp.eventually().until(() -> services.handled.size() == sent);
 			// Half of a timeout. FailureMatrixTests checks the wait in simulated time.
 			assertThat(services.longestWaitMillis).hasValueLessThan(15_000);
-			// Their first timeouts look like a partial outage, and do not count.
 			Awaitility.await().atMost(MINUTE.multipliedBy(3)).until(() -> DeadLetter.count(topic + "-dlq") >= 60);
 			assertThat(DeadLetter.await(topic, 60)).hasSize(60)
 				.allSatisfy((letter) -> assertThat(letter.value()).startsWith("hangs"));

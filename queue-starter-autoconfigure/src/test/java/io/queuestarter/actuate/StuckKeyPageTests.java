@@ -42,6 +42,7 @@ class StuckKeyPageTests extends BrowserVisits {
 			.with("management.endpoint.queuejobs.access", "unrestricted")
 			.with("kafka-queue.security.write-roles", "*")
 			.with("kafka-queue.defaults.retry.max-attempts", 1)
+			.with("kafka-queue.defaults.retry.give-up-after", "0s")
 			// These are short, to save time.
 			.with("kafka-queue.defaults.dispatch.grace", "100ms")
 			.with("kafka-queue.defaults.shutdown.drain-timeout", "100ms")
