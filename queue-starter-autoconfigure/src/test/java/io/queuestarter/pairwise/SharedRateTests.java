@@ -100,6 +100,25 @@ class SharedRateTests {
 	}
 
 	@Test
+	void retryOfAKeyWithABacklogDoesNotWaitForABatch() {
+		World world = new Setup().withBatches(50)
+			.with("dispatch.rate.records", "3000/m")
+			.with("ordering", "key")
+			.start();
+		world.run(1_000);
+		world.send(1, (trip, number) -> {
+			trip.key = "card";
+			trip.retryAfter = 2_000;
+		});
+		world.run(500);
+		world.send(200, (trip, number) -> trip.key = "card");
+
+		world.run(10_000);
+
+		assertThat(world.trips).allMatch(Trip::isFinished);
+	}
+
+	@Test
 	void fewRecordsDoNotWaitForABatch() {
 		World world = new Setup().withBatches(50).with("dispatch.rate.records", "3000/m").start();
 		world.run(5_000);

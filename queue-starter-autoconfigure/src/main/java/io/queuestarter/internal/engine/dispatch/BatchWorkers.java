@@ -77,11 +77,13 @@ final class BatchWorkers<T> {
 
 	/**
 	 * Whether the rate allows a batch of the tasks that wait. Otherwise each refill would
-	 * start a batch of its few tasks.
+	 * start a batch of its few tasks. The rate saves up only while regular tasks wait, so
+	 * a retry must not wait for the followers of its key.
 	 */
 	private boolean hasRate() {
 		KeyOrdering<T> keys = this.dispatcher.keyOrdering;
-		int waiting = this.dispatcher.waitingTasks.regular() + ((keys != null) ? keys.waiting() : 0);
+		int regular = this.dispatcher.waitingTasks.regular();
+		int waiting = (regular > 0 && keys != null) ? regular + keys.waiting() : regular;
 		return this.dispatcher.slots
 			.hasRateFor(Math.clamp(Math.min(waiting, this.dispatcher.slots.unused()), 1, this.size));
 	}

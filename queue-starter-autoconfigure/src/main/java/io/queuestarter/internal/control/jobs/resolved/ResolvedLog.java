@@ -341,9 +341,8 @@ public final class ResolvedLog implements AutoCloseable {
 				List<ProducerRecord<byte[], byte[]>> backup = of(partition).backup(this.source.group(), partition, log);
 				if (!backup.isEmpty()) {
 					LogSpan sent = this.notes.send(partition, backup);
-					// Monitoring would take the note for a lag. Between several notes,
-					// there
-					// may be letters.
+					// Monitoring would take the note for a lag. Letters may lie between
+					// several notes.
 					if (sent.size() == 1) {
 						of(partition).add(sent.start(), sent.start());
 					}
