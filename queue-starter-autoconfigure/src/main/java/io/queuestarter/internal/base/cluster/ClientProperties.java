@@ -155,9 +155,8 @@ public final class ClientProperties {
 		long request = number(properties, ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG);
 		properties.put(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, (int) Math.min(request + 10_000, Integer.MAX_VALUE));
 		properties.put(ProducerConfig.ACKS_CONFIG, "all");
-		// Only one request at a time. A broker accepts any sequence number from a
-		// producer
-		// that it does not know, so a second request could overtake a refused first one.
+		// Only one request at a time. A broker accepts any sequence number from an
+		// unknown producer, so a second request could overtake a refused first one.
 		properties.put(ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION, 1);
 		properties.put(ProducerConfig.LINGER_MS_CONFIG, 5);
 		properties.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, 5_000);

@@ -91,7 +91,7 @@ public final class OffsetRanges {
 		return between.build();
 	}
 
-	/** The same ranges, with a number added to each offset. */
+	/** Moves each offset: shifted by 1, the range 0 to 4 becomes 1 to 5. */
 	public OffsetRanges shifted(long by) {
 		return new OffsetRanges(Arrays.stream(this.bounds).map((bound) -> bound + by).toArray());
 	}
