@@ -34,7 +34,6 @@ import io.queuestarter.internal.engine.ledger.AckedSetText;
 import io.queuestarter.internal.engine.ledger.CopyMark;
 import io.queuestarter.internal.engine.ledger.CrashMark;
 import io.queuestarter.internal.engine.ledger.DeferredKey;
-import io.queuestarter.internal.engine.ledger.Digests;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 import io.queuestarter.internal.engine.ledger.PartitionStamp;
 import io.queuestarter.internal.engine.ledger.PauseMark;
@@ -91,7 +90,7 @@ record StoredTexts(Release release) {
 				16);
 		DeferredKey.Party party = new DeferredKey.Party(List.of("tenant"), ranges(20, 25), Long.MAX_VALUE);
 		return Stream.of(
-				commit("no key", deferring(new DeferredKey(Digests.ofKey(null), 10, 5, null)), List.of(), false),
+				commit("no key", deferring(new DeferredKey(DeferredKey.NO_KEY, 10, 5, null)), List.of(), false),
 				commit("tenant", deferring(new DeferredKey(7, 10, 5, party)), List.of(), false),
 				commit("pauses in runs", runs, PAUSES, false), commit("pauses in a bitmap", bitmap, PAUSES, false),
 				commit("probe of runs", runs, PAUSES, true), commit("probe of a bitmap", bitmap, List.of(), true),

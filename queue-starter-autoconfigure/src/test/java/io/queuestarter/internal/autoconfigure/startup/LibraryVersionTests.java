@@ -36,7 +36,7 @@ class LibraryVersionTests {
 
 	/** The starter uses these only with the versions that have them. */
 	private static final Pattern OPTIONAL = Pattern.compile(
-			"ConsumerRecords.(nextOffsets|<init>.Ljava/util/Map;Ljava)|ContainerProperties.getObservationRegistry|RecordMessageConverter.toMessage|AuthorizationManagerFactory");
+			"ConsumerRecords.(nextOffsets|<init>.Ljava/util/Map;Ljava)|ContainerProperties.getObservationRegistry|RecordMessageConverter.toMessage|AuthorizationManagerFactory|FactorGrantedAuthority|Authentication(\\$Builder|.toBuilder)");
 
 	/** The tags of fields, methods and interface methods in a constant pool. */
 	private static final Set<Integer> MEMBER_TAGS = Set.of(9, 10, 11);
