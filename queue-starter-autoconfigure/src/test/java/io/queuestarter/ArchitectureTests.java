@@ -77,7 +77,7 @@ class ArchitectureTests {
 
 	/** The packages of the engine. Each may use those before it. */
 	private static final List<String> ENGINE = Stream
-		.of("step", "ledger", "dispatch", "outage", "spread", "delivery", "pace", "deferred", "journal", "crash",
+		.of("step", "ledger", "gate", "dispatch", "outage", "spread", "delivery", "pace", "limit", "deferred", "journal", "crash",
 				"handler", "copies", "reread", "waiting", "failure", "settle", "admission", "room", "consumer", "queue")
 		.map("internal.engine."::concat)
 		.toList();
@@ -263,11 +263,11 @@ class ArchitectureTests {
 
 	@ArchTest
 	static final ArchRule dispatchIsPureJava = classes().that()
-		.resideInAPackage(INTERNAL + "engine.dispatch..")
+		.resideInAnyPackage(INTERNAL + "engine.gate..", INTERNAL + "engine.dispatch..")
 		.should()
 		.onlyDependOnClassesThat()
 		.resideInAnyPackage("java..", "org.jspecify..", "com.google.errorprone.annotations..",
-				INTERNAL + "engine.dispatch..", INTERNAL + "base.lock..", ROOT);
+				INTERNAL + "engine.gate..", INTERNAL + "engine.dispatch..", INTERNAL + "base.lock..", ROOT);
 
 	@ArchTest
 	static final ArchRule engineKnowsNeitherBootNorMicrometer = noClasses().that()

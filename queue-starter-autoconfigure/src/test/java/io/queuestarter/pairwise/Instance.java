@@ -6,8 +6,6 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.LongSupplier;
 import java.util.stream.LongStream;
 
 import org.apache.kafka.clients.consumer.Consumer;
@@ -157,13 +155,7 @@ final class Instance {
 				return shares;
 			}
 
-			@Override
-			public LongSupplier runClock() {
-				AtomicLong drawn = new AtomicLong();
-				return (world.quickCalls != null)
-						? () -> world.nanoTime() + drawn.addAndGet(world.quickCalls.nextLong(40_000)) : null;
-			}
-		};
+			};
 		this.runtime.setTenantRate(() -> world.tenantRate);
 		this.queue = this.queues.prepare(new Queue(world.settings, World.GROUP, world.sources,
 				new ConsumerOverrides(null, Map.of()), this.runtime));

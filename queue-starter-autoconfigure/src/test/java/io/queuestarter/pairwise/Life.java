@@ -1,7 +1,5 @@
 package io.queuestarter.pairwise;
 
-import java.util.SplittableRandom;
-
 /**
  * One run of the simulation. A seed is one life, in any JVM.
  */
@@ -61,7 +59,6 @@ final class Life {
 		this.world.kafka.metadataLimit = this.scenario.metadataLimit;
 		this.world.namesAllFailures = this.scenario.firstFeatures.contains(Feature.PARTLY_FAILED_BATCHES);
 		this.world.defersEarly = this.scenario.firstFeatures.contains(Feature.DEFERRED_KEYS);
-		this.world.quickCalls = new SplittableRandom(this.seed);
 		this.world.operator.isHeardAtOnce = !this.scenario.firstFeatures.contains(Feature.LATE_COMMANDS);
 		for (Scenario.Step step : this.scenario.steps) {
 			this.world.plan(step.millis(), () -> {

@@ -136,12 +136,6 @@ final class World implements TimeSource {
 
 	int earlyDeferrals;
 
-	/**
-	 * Draws the time of calls that take none on the world's clock, and so the lengths of
-	 * runs. If it is null, each record runs alone.
-	 */
-	SplittableRandom quickCalls;
-
 	/** The heap that a new instance takes without any call. */
 	long applicationBytes = 60 * FakeHeap.MB;
 

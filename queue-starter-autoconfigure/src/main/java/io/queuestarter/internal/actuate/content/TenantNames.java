@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.control.commands.TenantPlan;
-import io.queuestarter.internal.engine.dispatch.TenantLoad;
+import io.queuestarter.internal.engine.dispatch.ShareLoad;
 import io.queuestarter.internal.engine.ledger.Digests;
 import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.queue.Queue;
@@ -55,7 +55,7 @@ public final class TenantNames {
 		}
 		Predicate<String> isName = (name) -> TenantStatus.idOf(queue, name).equals(tenant.id());
 		Optional<String> found = Stream.concat(queue.pausesAndLimits().tenants().keySet().stream(),
-				queue.engines().stream().flatMap((lane) -> lane.dispatcher().tenants().stream()).map(TenantLoad::name))
+				queue.engines().stream().flatMap((lane) -> lane.dispatcher().shares().stream()).map(ShareLoad::name))
 			.filter((name) -> isName.test(name) && !Digests.mayBeDigest(name))
 			.findAny()
 			.or(() -> Stream.of(tenant.position(), tenant.errorPosition())

@@ -102,8 +102,7 @@ final class HeldKey {
 	static boolean isStuck(Delivery record) {
 		DeliveryState state = record.state();
 		return record.hasFailed() || state == DeliveryState.COPY_FAILED
-				|| (state == DeliveryState.WAITING && (record.waitedFor(WaitReason.OUTAGE)
-						|| record.waitedFor(WaitReason.RETRY_AFTER) || record.waitedFor(WaitReason.CALL)));
+				|| record.isParkedFor(WaitReason.OUTAGE) || record.isParkedFor(WaitReason.RETRY_AFTER) || record.isParkedFor(WaitReason.CALL);
 	}
 
 	static boolean isMerged(@Nullable Delivery record) {
@@ -135,8 +134,9 @@ final class HeldKey {
 		if (first != null && isStuck(first) && !isPaused(first)) {
 			this.hasSucceeded = false;
 			long elapsed = nowNanos - this.lookedNanos;
-			this.inOutageNanos += first.waitedFor(WaitReason.OUTAGE) ? elapsed : 0;
-			this.heldNanos += first.waitedFor(WaitReason.OUTAGE) ? 0 : elapsed;
+			boolean isInOutage = first.isParkedFor(WaitReason.OUTAGE) || first.waitedFor(WaitReason.OUTAGE);
+			this.inOutageNanos += isInOutage ? elapsed : 0;
+			this.heldNanos += isInOutage ? 0 : elapsed;
 		}
 		this.mergingNanos = (isMerged(first) && !isPaused) ? this.mergingNanos + nowNanos - this.lookedNanos : 0;
 		this.lookedNanos = nowNanos;

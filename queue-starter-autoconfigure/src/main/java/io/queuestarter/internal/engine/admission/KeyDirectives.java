@@ -17,7 +17,6 @@ import io.queuestarter.internal.engine.delivery.RecordHolder;
 import io.queuestarter.internal.engine.delivery.StartRequest;
 import io.queuestarter.internal.engine.journal.RecordJournal;
 import io.queuestarter.internal.engine.settle.RecordInterventions;
-import io.queuestarter.internal.engine.waiting.ParkedRecords;
 import io.queuestarter.internal.engine.waiting.Routes;
 
 /**
@@ -31,8 +30,6 @@ public final class KeyDirectives implements RecordHolder {
 
 	private final Routes routes;
 
-	private final ParkedRecords parkedRecords;
-
 	private final RecordJournal journal;
 
 	private final TimeSource time;
@@ -43,11 +40,9 @@ public final class KeyDirectives implements RecordHolder {
 	/** Volatile; the directives for tenants. */
 	private volatile List<TenantEndDirective> ofTenants = List.of();
 
-	public KeyDirectives(RecordInterventions interventions, Routes routes, ParkedRecords parkedRecords,
-			RecordJournal journal, TimeSource time) {
+	public KeyDirectives(RecordInterventions interventions, Routes routes, RecordJournal journal, TimeSource time) {
 		this.interventions = interventions;
 		this.routes = routes;
-		this.parkedRecords = parkedRecords;
 		this.journal = journal;
 		this.time = time;
 	}
@@ -76,15 +71,22 @@ public final class KeyDirectives implements RecordHolder {
 		return (covered, parked, copyWriter) -> end(covered, directive);
 	}
 
+	/** Whether an operator has ended a record. Takes no lock. */
+	boolean covers(Delivery delivery) {
+		ConsumerRecord<byte[], byte[]> record = delivery.record();
+		boolean hasDirectives = !this.inForce.isEmpty() || !this.ofTenants.isEmpty();
+		return (hasDirectives && record != null && covering(delivery, record) != null) || this.interventions.isGivenUp(delivery);
+	}
+
 	@Override
 	public boolean admitOrPark(StartRequest request) {
-		if ((this.inForce.isEmpty() && this.ofTenants.isEmpty())
-				|| covering(request.delivery(), request.record()) == null || !endIfCovered(request.delivery())) {
+		Delivery delivery = request.delivery();
+		if (!covers(delivery) || !(endIfCovered(delivery)
+				|| (this.interventions.isGivenUp(delivery) && this.interventions.giveUpForOperator(delivery)))) {
 			return true;
 		}
 		// It is still queued only if its content was dropped just now.
-		request.delivery().requestRefetch();
-		this.parkedRecords.inOutage().replaceTrial(request.delivery());
+		delivery.requestRefetch();
 		return false;
 	}
 

@@ -70,13 +70,16 @@ public record Lane(Dispatcher<Delivery> dispatcher, Circuits circuits, ParkedRec
 		return Objects.requireNonNullElse(tenant, "");
 	}
 
-	/** Sets cost and tenant of a record that was just polled, from its headers. */
-	void readHeaders(Delivery delivery, ConsumerRecord<?, ?> record) {
+	/** Sets cost and scope of a record that was just polled. */
+	void readHeaders(Delivery delivery, ConsumerRecord<byte[], byte[]> record) {
 		if (this.costs != null && delivery.context().isServed()) {
 			delivery.setCost(this.costs.of(record));
 		}
 		if (this.sharingHeader != null) {
 			delivery.tenant(tenantOf(record), this.hasTenants);
+		}
+		if (delivery.context().isServed()) {
+			delivery.circuitKey(this.circuits.of(record).key());
 		}
 	}
 

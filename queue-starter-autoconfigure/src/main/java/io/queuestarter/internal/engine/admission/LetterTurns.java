@@ -30,8 +30,8 @@ import io.queuestarter.internal.engine.delivery.headers.Provenance;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 import io.queuestarter.internal.engine.delivery.range.Progress;
-import io.queuestarter.internal.engine.dispatch.Obstacle;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
+import io.queuestarter.internal.engine.gate.Obstacle;
 
 /**
  * Parks each merged letter of an ordered lane that has a {@link MergeTicket} when its

@@ -129,9 +129,14 @@ public final class MaxAgeRule implements RecordHolder {
 		boolean isTooOld = isTooOld(delivery, request.record());
 		if (isTooOld) {
 			expire(delivery);
-			this.parkedRecords.inOutage().replaceTrial(delivery);
 		}
 		return !isTooOld;
+	}
+
+	/** Whether a record whose content is in memory is too old. Takes no lock. */
+	boolean isTooOld(Delivery delivery) {
+		ConsumerRecord<byte[], byte[]> record = delivery.record();
+		return record != null && isTooOld(delivery, record);
 	}
 
 	private boolean isTooOld(Delivery delivery, ConsumerRecord<byte[], byte[]> record) {

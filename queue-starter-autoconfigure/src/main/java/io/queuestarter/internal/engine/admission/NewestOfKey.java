@@ -13,8 +13,9 @@ import io.queuestarter.internal.engine.delivery.Predecessors;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.dispatch.Superseding;
+import io.queuestarter.internal.engine.dispatch.TaskQueue;
+import io.queuestarter.internal.engine.gate.Obstacle;
 import io.queuestarter.internal.engine.settle.Outcomes;
-import io.queuestarter.internal.engine.waiting.ParkedRecords;
 
 /**
  * The rule of {@code ordering = "latest"} (ADR 22): a record supersedes the older records
@@ -26,12 +27,12 @@ import io.queuestarter.internal.engine.waiting.ParkedRecords;
  * An older record is settled before the newer one gets its key. So no commit calls the
  * newer one finished and the older one not, and the older never runs after it.
  */
-public record NewestOfKey(ParkedRecords parkedRecords, Outcomes outcomes) implements Superseding<Delivery> {
+public record NewestOfKey(Outcomes outcomes) implements Superseding<Delivery> {
 
 	/**
 	 * A record waits for a slot behind all that were read before it. Then the processed
 	 * offsets stay near the watermark, where a commit can list them. But a key keeps its
-	 * place once it has lost it so often, or for {@link #MAX_LOSING_NANOS}.
+	 * place once it has lost it so often, or for {@link #MAX_LOSING_NANOS}. It also does in the slow line of a busy service.
 	 */
 	private static final int MAX_LOST_PLACES = 16;
 
@@ -71,14 +72,23 @@ public record NewestOfKey(ParkedRecords parkedRecords, Outcomes outcomes) implem
 	@Override
 	public boolean keepsPlace(Delivery newer) {
 		Predecessors earlier = Objects.requireNonNull(newer.predecessors());
-		return earlier.count() > MAX_LOST_PLACES || newer.admittedNanos() - earlier.sinceNanos() > MAX_LOSING_NANOS;
+		return earlier.count() > MAX_LOST_PLACES || newer.closedBy() == Obstacle.BUSY || inheritedQueue(newer) != null || newer.admittedNanos() - earlier.sinceNanos() > MAX_LOSING_NANOS;
+	}
+
+	/**
+	 * A key that a busy service has refused waits among the retries. Otherwise each refusal
+	 * would cost it the whole line again.
+	 */
+	@Override
+	public @Nullable TaskQueue<Delivery> inheritedQueue(Delivery newer) {
+		return (newer.followsFailure() && newer.scope().key() != null && Objects.requireNonNull(newer.predecessors()).refusedUntilNanos() != Delivery.NOT_KNOWN)
+				? newer.range().queues().of(newer.context(), true) : null;
 	}
 
 	@Override
 	public void end(Delivery older) {
 		older.runReleaseAction();
 		older.range().superseded().increment();
-		this.parkedRecords.inOutage().replaceTrial(older);
 		// Whoever sees the next record of the key run must find this one counted.
 		this.outcomes.superseded(older);
 		older.settle(DeliveryState.DECIDING);

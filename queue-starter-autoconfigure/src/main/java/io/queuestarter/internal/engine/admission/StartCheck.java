@@ -14,16 +14,13 @@ import io.queuestarter.internal.engine.delivery.RecordHolder;
 import io.queuestarter.internal.engine.delivery.StartRequest;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.handler.StartCondition;
+import io.queuestarter.internal.engine.limit.Outages;
 import io.queuestarter.internal.engine.outage.Circuit;
 import io.queuestarter.internal.engine.outage.Circuits;
 import io.queuestarter.internal.engine.waiting.ParkedRecords;
 
 /**
- * Decides whether a record that has just got a slot starts. It checks what may have
- * changed since the record's {@link Admission}: a revoked partition, a pause, content
- * that was dropped from memory, its age, the limit of a busy service or an open circuit
- * breaker. A record that must wait is parked without a slot, and does not count towards
- * the rate limit. <em>Thread-safe.</em>
+ * Checks a record that has just got a slot for what concerns it alone, and may have changed since its {@link Admission}: a revoked partition, content that was dropped from memory, an operator's command, its age, or a stuck call of its key. What concerns its scope, the gate has decided before. The start of a record that does not run is refunded. <em>Thread-safe.</em>
  */
 public final class StartCheck implements StartCondition {
 
@@ -36,6 +33,8 @@ public final class StartCheck implements StartCondition {
 	private final FreezeDetector freezeDetector;
 
 	private final ParkedRecords parkedRecords;
+
+	private final Outages outages;
 
 	private final RecordHolder stuckHandlers;
 
@@ -72,62 +71,55 @@ public final class StartCheck implements StartCondition {
 		this.stuckHandlers = stuckHandlers;
 		this.dispatch = parkedRecords::dispatch;
 		this.maxAge = maxAge;
+		this.outages = parkedRecords.limits().outages();
+		this.outages.exempt((delivery) -> (keyDirectives != null && keyDirectives.covers(delivery))
+				|| (maxAge != null && maxAge.isTooOld(delivery)));
 	}
 
 	@Override
 	public @Nullable Circuit admit(Delivery delivery) {
 		this.freezeDetector.hold();
-		StartRequest request = new StartRequest(delivery, this.circuits, this.order, this.dispatch);
+		StartRequest request = new StartRequest(delivery, this.order != null, this.dispatch);
 		if (delivery.state() == DeliveryState.QUEUED && !delivery.range().ranges().isRevoked() && isAdmitted(request)) {
-			return request.circuit();
+			this.outages.calling(delivery);
+			return this.circuits.ofScope(delivery.scope());
 		}
 		this.dispatcher.refund(delivery);
 		this.dispatcher.supersedeIfOutdated(delivery);
+		this.outages.notCalled(delivery);
 		return null;
 	}
 
-	/**
-	 * Asks the holders in turn. A paused record is not fetched again, and all later
-	 * holders may need the content.
-	 */
+	/** Asks the holders in turn. All of them may need the content. */
 	private boolean isAdmitted(StartRequest request) {
-		if (!this.parkedRecords.paused().admitOrPark(request)) {
+		Delivery delivery = request.delivery();
+		if (this.parkedRecords.limits().partitions().covers(delivery)) {
+			// The pause has begun while the record had its slot, as in a batch that lingers.
+			StartCondition.super.giveBack(delivery);
 			return false;
 		}
 		if (!request.hasRecord()) {
-			fetch(request.delivery());
+			fetch(delivery);
 			return false;
 		}
-		return isCheckedIfLetter(request) && request.delivery().range().ranges().admitOrPark(request)
+		return isCheckedIfLetter(request) && delivery.range().ranges().admitOrPark(request)
 				&& (this.keyDirectives == null || this.keyDirectives.admitOrPark(request))
-				&& (this.maxAge == null || this.maxAge.admitOrPark(request)) && isKeyFree(request)
-				&& this.parkedRecords.admitAfterPredecessors(request.delivery())
-				&& this.parkedRecords.scopeLimits().admitOrPark(request)
-				&& this.parkedRecords.inOutage().admitOrPark(request);
-	}
-
-	/** A stuck handler may never return, so an outage pause needs another trial. */
-	private boolean isKeyFree(StartRequest request) {
-		boolean isFree = this.stuckHandlers.admitOrPark(request);
-		if (!isFree) {
-			this.parkedRecords.inOutage().replaceTrial(request.delivery());
-		}
-		return isFree;
+				&& (this.maxAge == null || this.maxAge.admitOrPark(request)) && this.stuckHandlers.admitOrPark(request)
+				&& this.parkedRecords.admitAfterPredecessors(delivery);
 	}
 
 	/** The turn of a merged letter comes only when no call of its key runs. */
 	private boolean isCheckedIfLetter(StartRequest request) {
 		return this.letterTurns == null || !LetterTurns.needsCheck(request)
-				|| (isKeyFree(request) && this.letterTurns.admitOrPark(request));
+				|| (this.stuckHandlers.admitOrPark(request) && this.letterTurns.admitOrPark(request));
 	}
 
 	/**
-	 * Requests the content of a dropped record. All other dropped records leave the task
-	 * queue with it, because each would otherwise cost its tenant a turn.
+	 * Requests the content of a dropped record. The other dropped records leave the task queue with it, unless they are parked, because each would otherwise cost its scope a turn.
 	 */
 	private static void fetch(Delivery delivery) {
 		List<Delivery> dropped = new ArrayList<>(List.of(delivery));
-		Objects.requireNonNull(delivery.queue()).drop((other) -> other.isDropped() && dropped.add(other));
+		Objects.requireNonNull(delivery.queue()).drop((other) -> other.isDropped() && !other.isParked() && dropped.add(other));
 		dropped.forEach(Delivery::requestRefetch);
 	}
 

@@ -11,7 +11,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 import io.queuestarter.internal.engine.dispatch.CallTime;
-import io.queuestarter.internal.engine.dispatch.TenantLoad;
+import io.queuestarter.internal.engine.dispatch.ShareLoad;
 
 /**
  * A snapshot that compares the active tenants of a lane: which are large, slow or
@@ -33,7 +33,7 @@ final class TenantComparison {
 	/** Such calls are slow whatever the other tenants do. */
 	private static final long SLOW_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-	private final Map<String, TenantLoad> loads;
+	private final Map<String, ShareLoad> loads;
 
 	private final long takenNanos;
 
@@ -45,25 +45,25 @@ final class TenantComparison {
 	 * Tenants whose records are being moved, large tenants with waiting records, and
 	 * small tenants with more waiting than running records.
 	 */
-	private final List<TenantLoad> overloaded;
+	private final List<ShareLoad> overloaded;
 
 	private final double maxOverloadedSlots;
 
 	/** Caches the results of {@link #slowerThan}. */
 	private final Map<CallTime, Long> slower = new ConcurrentHashMap<>();
 
-	TenantComparison(List<TenantLoad> all, Predicate<String> isMoving, long nowNanos) {
-		this.loads = all.stream().collect(Collectors.toMap(TenantLoad::name, Function.identity()));
+	TenantComparison(List<ShareLoad> all, Predicate<String> isMoving, long nowNanos) {
+		this.loads = all.stream().collect(Collectors.toMap(ShareLoad::name, Function.identity()));
 		this.takenNanos = nowNanos;
-		this.largeSlots = all.stream().mapToDouble(TenantLoad::slots).sum() / ONE_IN;
+		this.largeSlots = all.stream().mapToDouble(ShareLoad::slots).sum() / ONE_IN;
 		this.quickest = all.stream()
 			.filter((load) -> !load.isNew() || load.inFlight() == 0)
-			.map(TenantLoad::callTime)
+			.map(ShareLoad::callTime)
 			.min(Comparator.comparingDouble((time) -> time.recentNanos() + time.usualNanos()));
 		this.overloaded = all.stream()
 			.filter((load) -> isMoving.test(load.name()) || load.waiting() > (isLarge(load) ? 0 : load.inFlight()))
 			.toList();
-		this.maxOverloadedSlots = this.overloaded.stream().mapToDouble(TenantLoad::slots).max().orElse(0);
+		this.maxOverloadedSlots = this.overloaded.stream().mapToDouble(ShareLoad::slots).max().orElse(0);
 	}
 
 	long takenNanos() {
@@ -87,7 +87,7 @@ final class TenantComparison {
 	 * to judge.
 	 */
 	SurplusPolicy.Assessment assess(String tenant, boolean hasTooMany, boolean isMoving) {
-		TenantLoad load = loadOf(tenant);
+		ShareLoad load = loadOf(tenant);
 		boolean isKnown = !isUndecided(load);
 		long slowerTenants = slowerThan(load);
 		// A quicker tenant may lie unread behind the backlogs of equal tenants.
@@ -101,17 +101,17 @@ final class TenantComparison {
 	}
 
 	/** A tenant that has not had a slot lately counts as new. */
-	private TenantLoad loadOf(String tenant) {
-		TenantLoad load = this.loads.get(tenant);
-		return (load != null) ? load : new TenantLoad(tenant, 0, 0, 0, CallTime.NONE, true, 0);
+	private ShareLoad loadOf(String tenant) {
+		ShareLoad load = this.loads.get(tenant);
+		return (load != null) ? load : new ShareLoad(tenant, 0, 0, 0, CallTime.NONE, true, 0);
 	}
 
-	private boolean isLarge(TenantLoad load) {
+	private boolean isLarge(ShareLoad load) {
 		return load.slots() > this.largeSlots;
 	}
 
 	/** Whether the calls of another tenant are much quicker. */
-	private boolean isSlow(TenantLoad load) {
+	private boolean isSlow(ShareLoad load) {
 		return this.quickest.filter((time) -> time.isQuickerThan(load.callTime())).isPresent();
 	}
 
@@ -119,7 +119,7 @@ final class TenantComparison {
 	 * Whether a tenant is slow and fills the buffer or window, with waiting records or
 	 * with many running records.
 	 */
-	private boolean delaysOthers(TenantLoad load) {
+	private boolean delaysOthers(ShareLoad load) {
 		return isSlow(load) && (load.waiting() > 0 || isLarge(load));
 	}
 
@@ -127,13 +127,13 @@ final class TenantComparison {
 	 * Whether a tenant is too new to judge, because it may yet turn out to be quicker
 	 * than an overloaded tenant.
 	 */
-	private boolean isUndecided(TenantLoad load) {
+	private boolean isUndecided(ShareLoad load) {
 		return load.isNew() && (!this.loads.containsKey(load.name())
 				|| this.overloaded.stream().anyMatch((other) -> !other.name().equals(load.name())));
 	}
 
 	/** Number of overloaded tenants whose calls are much slower. */
-	private long slowerThan(TenantLoad load) {
+	private long slowerThan(ShareLoad load) {
 		return this.slower.computeIfAbsent(load.callTime(),
 				(time) -> this.overloaded.stream().filter((other) -> time.isQuickerThan(other.callTime())).count());
 	}
@@ -142,7 +142,7 @@ final class TenantComparison {
 	 * Whether more of a tenant's records wait than run, although it has at least half as
 	 * many slots as any overloaded tenant.
 	 */
-	private boolean isBehind(TenantLoad load) {
+	private boolean isBehind(ShareLoad load) {
 		return load.waiting() > load.inFlight() && this.maxOverloadedSlots <= 2 * load.slots();
 	}
 

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
-import io.queuestarter.internal.engine.dispatch.TenantLoad;
+import io.queuestarter.internal.engine.dispatch.ShareLoad;
 import io.queuestarter.internal.engine.outage.Circuit;
 import io.queuestarter.internal.engine.pace.TenantHold;
 import io.queuestarter.internal.engine.pace.TenantPace;
@@ -175,7 +175,7 @@ public final class TenantSurplus {
 	private TenantComparison compare(Circuit circuit, long nowNanos) {
 		TenantComparison current = this.comparison;
 		if (current == null || nowNanos - current.takenNanos() >= SurplusPolicy.COMPARE_NANOS) {
-			List<TenantLoad> loads = this.dispatcher.tenants()
+			List<ShareLoad> loads = this.dispatcher.shares()
 				.stream()
 				.filter((load) -> circuit.letsStart(load.name()))
 				.toList();

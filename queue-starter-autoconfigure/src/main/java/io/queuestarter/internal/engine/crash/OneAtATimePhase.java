@@ -214,7 +214,7 @@ final class OneAtATimePhase extends CrashSearchPhase {
 		WaitReason reason = delivery.waitsFor();
 		// A record that waits for its key does not count, because the earlier record of
 		// that key may be a suspect that must be chosen first.
-		return state == DeliveryState.IN_FLIGHT || state == DeliveryState.DECIDING || (state == DeliveryState.QUEUED
+		return state == DeliveryState.IN_FLIGHT || state == DeliveryState.DECIDING || (delivery.isQueued()
 				&& reason != WaitReason.PAUSE && reason != WaitReason.KEY && !delivery.isHeldForTenant());
 	}
 

@@ -15,7 +15,6 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 
@@ -126,8 +125,7 @@ public final class BacklogWatch {
 		public boolean isFailing() {
 			Delivery first = first();
 			return first.hasFailed() || first.isHeldForTenant()
-					|| (first.state() == DeliveryState.WAITING && (first.waitedFor(WaitReason.OUTAGE)
-							|| first.waitedFor(WaitReason.CALL) || first.waitedFor(WaitReason.RETRY_AFTER)));
+					|| first.isParkedFor(WaitReason.OUTAGE) || first.isParkedFor(WaitReason.CALL) || first.isParkedFor(WaitReason.RETRY_AFTER);
 		}
 
 		/** Whether it takes a large part of its partition's memory for some time. */

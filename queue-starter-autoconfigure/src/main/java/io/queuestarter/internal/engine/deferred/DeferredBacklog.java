@@ -116,7 +116,7 @@ public final class DeferredBacklog extends BacklogInLog {
 			first = first();
 		}
 		this.isUntried = this.isUntried && ((first == null)
-				|| !(first.hasFailed() || first.state() == DeliveryState.WAITING || first.isHeldForTenant()));
+				|| !(first.hasFailed() || first.isParked() || first.isHeldForTenant()));
 		if (isReadToEnd()) {
 			this.awaited.dispatchAll();
 		}

@@ -272,7 +272,7 @@ public final class PartyBacklog extends BacklogInLog {
 			if (isPausedAfterAttempt(delivery)) {
 				paused++;
 			}
-			else if (delivery.isBegun() || (state != DeliveryState.QUEUED && !isPaused(delivery))) {
+			else if (delivery.isBegun() || (!delivery.isQueued() && !isPaused(delivery))) {
 				delayed++;
 			}
 		}
@@ -370,8 +370,8 @@ public final class PartyBacklog extends BacklogInLog {
 	}
 
 	private static boolean waitsLong(Delivery delivery, long nowNanos) {
-		long until = delivery.waitsUntil();
-		return delivery.state() == DeliveryState.WAITING && until != Delivery.NOT_KNOWN && !delivery.awaitsResult()
+		long until = delivery.parkedUntil();
+		return until != Delivery.NOT_KNOWN && !delivery.awaitsResult()
 				&& (delivery.isBegun() || Schedule.isFar(TimeUnit.NANOSECONDS.toMillis(until - nowNanos)));
 	}
 

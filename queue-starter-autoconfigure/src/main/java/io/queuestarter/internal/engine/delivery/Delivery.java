@@ -1,6 +1,7 @@
 package io.queuestarter.internal.engine.delivery;
 
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
 
@@ -14,8 +15,8 @@ import io.queuestarter.internal.engine.delivery.attempt.AttemptResultListener;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.delivery.range.AwaitedCalls;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
-import io.queuestarter.internal.engine.dispatch.Obstacle;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
+import io.queuestarter.internal.engine.gate.Obstacle;
 import io.queuestarter.internal.engine.outage.Circuit;
 
 /**
@@ -172,8 +173,8 @@ public final class Delivery extends DeliveryHistory {
 	public boolean rejoinsBatches(long nowNanos) {
 		Circuit circuit = lastCircuit();
 		Long failed = lastFailedNanos();
-		if (circuit != null && failed != null
-				&& circuit.nanosSinceLastPause(tenantOrNull(), nowNanos) < nowNanos - failed) {
+		if (circuit != null && failed != null && (circuit.pauseOf(tenantOrNull()).isPaused()
+				|| circuit.nanosSinceLastPause(tenantOrNull(), nowNanos) < nowNanos - failed)) {
 			failedAttempts().membership().paused();
 		}
 		return sharesBatches();
@@ -399,17 +400,15 @@ public final class Delivery extends DeliveryHistory {
 	/**
 	 * Whether the record can be released and read again later without losing any state,
 	 * as {@code fresh-first} does when it jumps ahead. The record must have had no
-	 * attempt since it was polled, and must be queued or wait for the end of a pause or
-	 * outage.
+	 * attempt since it was polled, and must be queued.
 	 */
 	public boolean isReturnable() {
-		return isWaitingWithoutAttempt() && !this.begun && (this.state == DeliveryState.QUEUED
-				|| reason() == WaitReason.OUTAGE || reason() == WaitReason.PAUSE);
+		return this.state == DeliveryState.QUEUED && !isBegun();
 	}
 
 	/** Releases the record if it is returnable. */
 	public boolean releaseIfReturnable() {
-		return isReturnable() && (release(DeliveryState.QUEUED) || release(DeliveryState.WAITING));
+		return isReturnable() && release(DeliveryState.QUEUED);
 	}
 
 	/** Releases the record if it waits, and has had no attempt since it was polled. */
@@ -537,15 +536,56 @@ public final class Delivery extends DeliveryHistory {
 	 * busy. That may last for hours, while other records run.
 	 */
 	public boolean isHeldForTenant() {
-		TaskQueue<Delivery> queue = queue();
-		return queue != null && tenantOrNull() != null && state() == DeliveryState.QUEUED
-				&& queue.obstacle(this).isHoldOfTenant();
+		Obstacle closed = closedInTurn();
+		return closed != null && closed.holds() && Objects.requireNonNull(queue()).obstacle(this) == closed;
 	}
 
 	/** Whether an operator has paused its tenant, or that tenant's rate is zero. */
 	public boolean isTenantPaused() {
+		return closedBy() == Obstacle.SCOPE_PAUSE;
+	}
+
+	/** Why the gate would not let it start now, whatever its state is; or null. */
+	public @Nullable Obstacle closedBy() {
 		TaskQueue<Delivery> queue = queue();
-		return queue != null && tenantOrNull() != null && queue.holdOfTenant(this) == Obstacle.TENANT_PAUSE;
+		return (queue != null) ? queue.closedBy(this) : null;
+	}
+
+	/** Why it waits in a closed line, or null if it does not. */
+	private @Nullable Obstacle closedInTurn() {
+		TaskQueue<Delivery> queue = queue();
+		Obstacle closed = (queue != null && this.state == DeliveryState.QUEUED && !queue.isPaused())
+				? queue.closedBy(this) : null;
+		return (queue == null || closed == null || queue.isFollower(this)) ? null : closed;
+	}
+
+	/** What it is parked for, outside the dispatcher or in a closed line; or null. */
+	public @Nullable WaitReason parkedFor() {
+		if (this.state == DeliveryState.WAITING) {
+			return reason();
+		}
+		Obstacle closed = closedInTurn();
+		return (closed != null && closed.parks()) ? WaitReason.of(closed) : null;
+	}
+
+	/** Whether it waits for something that no free slot ends, such as a retry or an outage. */
+	public boolean isParked() {
+		return this.state == DeliveryState.WAITING || parkedFor() != null;
+	}
+
+	/** Whether it is queued, and not {@linkplain #isParked() parked} by the gate. */
+	public boolean isQueued() {
+		return this.state == DeliveryState.QUEUED && parkedFor() == null;
+	}
+
+	/** When its wait ends, or {@link #NOT_KNOWN} unless it waits for a time. */
+	public long parkedUntil() {
+		return (this.state == DeliveryState.WAITING) ? waitsUntil() : NOT_KNOWN;
+	}
+
+	/** Whether it was processed or skipped. */
+	public boolean isSettled() {
+		return this.state == DeliveryState.SETTLED;
 	}
 
 	/** Notes that its tenant was held while it waited for a slot. */
@@ -609,7 +649,7 @@ public final class Delivery extends DeliveryHistory {
 	 */
 	public boolean isHeldUp() {
 		Attempt last = this.attempt;
-		boolean isParked = this.state == DeliveryState.WAITING;
+		boolean isParked = isParked();
 		WaitReason reason = (isParked || isBegun()) ? waitsFor() : null;
 		return reason != null && (last == null || last.hasEnded()) && switch (reason) {
 			case RETRY, RETRY_AFTER, OUTAGE, CALL -> true;
@@ -621,7 +661,7 @@ public final class Delivery extends DeliveryHistory {
 	}
 
 	public boolean isParkedFor(WaitReason reason) {
-		return this.state == DeliveryState.WAITING && waitedFor(reason);
+		return (this.state == DeliveryState.WAITING) ? waitedFor(reason) : reason.isOfGate() && parkedFor() == reason;
 	}
 
 	/** Whether it waits in memory for its scheduled time. */

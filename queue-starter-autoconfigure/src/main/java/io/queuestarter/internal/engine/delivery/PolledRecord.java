@@ -1,6 +1,5 @@
 package io.queuestarter.internal.engine.delivery;
 
-import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
@@ -16,6 +15,7 @@ import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
+import io.queuestarter.internal.engine.gate.Scope;
 import io.queuestarter.internal.engine.ledger.Digests;
 
 /**
@@ -62,7 +62,7 @@ public abstract class PolledRecord {
 	private @Nullable Object orderKey;
 
 	/** Set once by the consumer thread, before the delivery is dispatched. */
-	private @Nullable String tenant;
+	private Scope scope = Scope.LANE;
 
 	/** Set once, before the delivery is dispatched. */
 	private float cost;
@@ -324,7 +324,19 @@ public abstract class PolledRecord {
 	 */
 	public void tenant(String name, boolean waitsByTenant) {
 		this.waitsByTenant = waitsByTenant;
-		this.tenant = Digests.ifLong(name);
+		this.scope = new Scope(this.scope.key(), Digests.ifLong(name));
+	}
+
+	/** Sets the circuit key. Must be called before the record is dispatched. */
+	public void circuitKey(@Nullable String key) {
+		if (key != null) {
+			this.scope = new Scope(key, this.scope.tenant());
+		}
+	}
+
+	/** Its narrowest scope. */
+	public Scope scope() {
+		return this.scope;
 	}
 
 	/**
@@ -332,12 +344,12 @@ public abstract class PolledRecord {
 	 * @return its name; empty if it has none
 	 */
 	public String tenant() {
-		return Objects.requireNonNullElse(this.tenant, "");
+		return this.scope.name();
 	}
 
 	/** Tenant of the record, or null if its lane has no header that names tenants. */
 	public @Nullable String tenantOrNull() {
-		return this.tenant;
+		return this.scope.tenant();
 	}
 
 	/**

@@ -1,6 +1,6 @@
 package io.queuestarter.internal.engine.delivery;
 
-import io.queuestarter.internal.engine.dispatch.Obstacle;
+import io.queuestarter.internal.engine.gate.Obstacle;
 
 /**
  * What a record waits for while it is neither running nor settled. Operators see the
@@ -101,13 +101,19 @@ public enum WaitReason {
 
 	static WaitReason of(Obstacle obstacle) {
 		return switch (obstacle) {
-			case PAUSE, TENANT_PAUSE -> PAUSE;
+			case PAUSE, PARTITION_PAUSE, SCOPE_PAUSE -> PAUSE;
 			case KEY -> KEY;
 			case CALL -> CALL;
-			case TENANT, TENANT_DELAY -> TENANT;
-			case RATE, TENANT_RATE -> RATE;
-			case SLOT -> SLOT;
+			case OUTAGE -> OUTAGE;
+			case SCOPE_SLOTS, SCOPE_DELAY, BUSY, SILENCE, BRIEF_SILENCE -> TENANT;
+			case RATE, SCOPE_RATE -> RATE;
+			case SLOT, HANGING -> SLOT;
 		};
+	}
+
+	/** Whether the gate may park a record for this reason. */
+	boolean isOfGate() {
+		return this == PAUSE || this == OUTAGE || this == TENANT || this == SLOT;
 	}
 
 	/**

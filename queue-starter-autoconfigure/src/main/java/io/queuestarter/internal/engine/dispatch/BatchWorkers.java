@@ -4,8 +4,11 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.locks.Condition;
+import java.util.function.Predicate;
 
 import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.gate.Obstacle;
 
 /**
  * The loop that the worker threads of a {@link Dispatcher} run if the handler takes
@@ -82,10 +85,9 @@ final class BatchWorkers<T> {
 	 */
 	private boolean hasRate() {
 		KeyOrdering<T> keys = this.dispatcher.keyOrdering;
-		int regular = this.dispatcher.waitingTasks.regular();
+		int regular = this.dispatcher.counts.regular();
 		int waiting = (regular > 0 && keys != null) ? regular + keys.waiting() : regular;
-		return this.dispatcher.slots
-			.hasRateFor(Math.clamp(Math.min(waiting, this.dispatcher.slots.unused()), 1, this.size));
+		return this.dispatcher.rate.covers(Math.clamp(Math.min(waiting, this.dispatcher.slots.unused()), 1, this.size));
 	}
 
 	/** Wakes the lingering worker. */
@@ -130,36 +132,20 @@ final class BatchWorkers<T> {
 	 */
 	private List<TaskInSlot<T>> next(Collection<TaskInSlot<T>> ended, boolean isNew) {
 		List<TaskInSlot<T>> batch = new ArrayList<>();
-		boolean lowMarkReached = false;
 		boolean lingers = false;
-		int workersToStart;
-		this.dispatcher.lock.lock();
 		try {
-			this.dispatcher.workers.arrived(isNew);
-			ended.forEach((run) -> this.dispatcher.free(run.slot()));
-			// A worker that has just run a batch returns its permit.
-			this.permits += isNew ? 0 : 1;
-			TaskQueue<T> queue = (this.permits > 0 && this.dispatcher.mayCall() && hasRate()) ? nextQueue() : null;
-			if (queue != null) {
-				this.permits--;
-				this.dispatcher.workers.callBegins();
-				lowMarkReached = take(queue, batch);
-				lowMarkReached |= queue.regular && fill(batch);
-				// Dead letters that a job runs again have no regular queue, but form
-				// batches among themselves.
-				while (queue.batched && canAddTo(batch) && this.dispatcher.waitingTasks.repeatTurn(queue)) {
-					take(queue, batch);
-				}
-				lingers = queue.regular && shouldLinger(batch, this.lingerNanos);
+			this.dispatcher.lock();
+			try {
+				this.dispatcher.workers.arrived(isNew);
+				ended.forEach((run) -> this.dispatcher.free(this.dispatcher.slots.get(run.slot())));
+				// A worker that has just run a batch returns its permit.
+				this.permits += isNew ? 0 : 1;
+				lingers = this.permits > 0 && this.dispatcher.mayCall() && hasRate() && begin(batch);
 				this.isLingering |= lingers;
 			}
-			workersToStart = this.dispatcher.reserveWorkers();
-		}
-		finally {
-			this.dispatcher.lock.unlock();
-		}
-		try {
-			this.dispatcher.notifyAndStartWorkers(lowMarkReached, workersToStart);
+			finally {
+				this.dispatcher.unlockAndGoOn();
+			}
 			if (lingers) {
 				linger(batch);
 			}
@@ -174,9 +160,28 @@ final class BatchWorkers<T> {
 		return batch;
 	}
 
-	/** The queue whose turn it is to begin a batch. */
-	private @Nullable TaskQueue<T> nextQueue() {
-		return this.isLingering ? this.dispatcher.waitingTasks.next(false) : this.dispatcher.waitingTasks.next();
+	/** Takes the tasks whose turn it is, and returns whether to wait for more. */
+	private boolean begin(List<TaskInSlot<T>> batch) {
+		Entry<T> first = this.isLingering ? this.dispatcher.lines.next((queue) -> !queue.regular)
+				: this.dispatcher.next();
+		if (first == null) {
+			return false;
+		}
+		this.permits--;
+		this.dispatcher.workers.callBegins();
+		take(first, batch);
+		if (first.queue.regular) {
+			fill(batch);
+			return shouldLinger(batch, this.lingerNanos);
+		}
+		// Dead letters that a job runs again have no regular queue, but form batches among
+		// themselves.
+		Predicate<TaskQueue<T>> isSame = (queue) -> queue == first.queue && queue.batched
+				&& this.dispatcher.hasQuotaLeft(queue);
+		for (Entry<T> next = nextFor(batch, isSame); next != null; next = nextFor(batch, isSame)) {
+			take(next, batch);
+		}
+		return false;
 	}
 
 	/** Waits for more tasks until the batch is full or the linger time is over. */
@@ -184,35 +189,31 @@ final class BatchWorkers<T> {
 		long left = this.lingerNanos;
 		boolean waits = true;
 		while (waits) {
-			boolean lowMarkReached;
-			int workersToStart;
-			this.dispatcher.lock.lock();
+			this.dispatcher.lock();
 			try {
 				int before = batch.size();
-				lowMarkReached = fill(batch);
+				fill(batch);
 				if (batch.size() == before && shouldLinger(batch, left)) {
 					left = await(left);
-					lowMarkReached |= fill(batch);
+					fill(batch);
 				}
 				waits = shouldLinger(batch, left);
 				this.isLingering = waits;
-				workersToStart = this.dispatcher.reserveWorkers();
 			}
 			finally {
-				this.dispatcher.lock.unlock();
+				this.dispatcher.unlockAndGoOn();
 			}
-			this.dispatcher.notifyAndStartWorkers(lowMarkReached, workersToStart);
 		}
 	}
 
 	/**
-	 * Whether a batch should wait for more tasks. It does not wait if the tenant of its
-	 * first task may not take the free slots, because further tasks of that tenant could
-	 * not join.
+	 * Whether a batch should wait for more tasks. It does not wait if the scope of its first task may not take the free slots, because further tasks of that scope could not join. A rate does not count, because it may allow further tasks in a moment.
 	 */
 	private boolean shouldLinger(List<TaskInSlot<T>> batch, long nanos) {
+		T first = batch.getFirst().task();
 		return nanos > 0 && batch.size() < this.size && !this.dispatcher.isStoppedOrPaused()
-				&& !this.dispatcher.isWithheldFrom(batch.get(0).task());
+				&& (this.dispatcher.slots.unused() == 0 || this.dispatcher.mayStart(first)
+						|| this.dispatcher.closedBy(first) == Obstacle.SCOPE_RATE);
 	}
 
 	/** Returns the remaining time; zero or less if the wait is over. */
@@ -227,50 +228,43 @@ final class BatchWorkers<T> {
 	}
 
 	/**
-	 * Fills a batch, first with tasks that wait for the keys in the batch, then with
-	 * tasks of all regular queues in turn.
-	 * @return whether so few tasks are left that the low-mark listener must be called
+	 * Fills a batch, first with tasks that wait for the keys in the batch, then with tasks
+	 * of all regular queues in turn.
 	 */
-	private boolean fill(List<TaskInSlot<T>> batch) {
-		boolean lowMarkReached = false;
+	private void fill(List<TaskInSlot<T>> batch) {
 		for (int member = 0; member < batch.size(); member++) {
-			addFollowers(batch, batch.get(member).task());
+			addFollowers(batch, batch.get(member));
 		}
-		TaskQueue<T> queue = canAddTo(batch) ? this.dispatcher.waitingTasks.next(true) : null;
-		while (queue != null) {
-			lowMarkReached |= take(queue, batch);
-			addFollowers(batch, batch.getLast().task());
-			queue = canAddTo(batch) ? this.dispatcher.waitingTasks.next(true) : null;
+		Predicate<TaskQueue<T>> isRegular = (queue) -> queue.regular;
+		for (Entry<T> next = nextFor(batch, isRegular); next != null; next = nextFor(batch, isRegular)) {
+			take(next, batch);
+			addFollowers(batch, batch.getLast());
 		}
-		return lowMarkReached;
+	}
+
+	private @Nullable Entry<T> nextFor(List<TaskInSlot<T>> batch, Predicate<TaskQueue<T>> isEligible) {
+		return canAddTo(batch) ? this.dispatcher.lines.next(isEligible) : null;
 	}
 
 	private boolean canAddTo(List<TaskInSlot<T>> batch) {
-		return batch.size() < this.size && this.dispatcher.mayTake();
+		return batch.size() < this.size && this.dispatcher.available() > 0;
 	}
 
-	/**
-	 * Adds the next task of a queue. Returns whether the <em>low mark</em> was reached:
-	 * so few tasks are left that the consumer should add more.
-	 */
-	private boolean take(TaskQueue<T> queue, List<TaskInSlot<T>> batch) {
-		batch.add(taken(this.dispatcher.take(queue)));
-		return this.dispatcher.waitingTasks.isAtLowMark(queue, 1);
+	private void take(Entry<T> entry, List<TaskInSlot<T>> batch) {
+		batch.add(new TaskInSlot<>(entry.task, this.dispatcher.take(entry).number));
 	}
 
-	/** Adds the tasks that wait for the key of {@code task}, as far as they fit. */
-	private void addFollowers(List<TaskInSlot<T>> batch, T task) {
-		while (canAddTo(batch)) {
-			int slot = this.dispatcher.takeFollower(task);
-			if (slot == Slots.NONE) {
+	/** Adds the tasks that wait for the key of a member, as far as they fit. */
+	private void addFollowers(List<TaskInSlot<T>> batch, TaskInSlot<T> member) {
+		KeyOrdering<T> keys = this.dispatcher.keyOrdering;
+		while (keys != null && canAddTo(batch)) {
+			Entry<T> follower = keys.join(this.dispatcher.slots.get(member.slot()).occupant(), this.dispatcher::mayStart);
+			if (follower == null) {
 				return;
 			}
-			batch.add(taken(slot));
+			this.dispatcher.lines.enter(follower);
+			take(follower, batch);
 		}
-	}
-
-	private TaskInSlot<T> taken(int slot) {
-		return new TaskInSlot<>(this.dispatcher.slots.task(slot), slot);
 	}
 
 }

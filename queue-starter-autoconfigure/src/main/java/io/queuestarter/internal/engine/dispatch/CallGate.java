@@ -13,14 +13,14 @@ public interface CallGate {
 
 	/**
 	 * Returns how many of the wanted calls may begin now. If these are not all, the gate
-	 * calls {@link Dispatcher#tryCatchUp()} later. Called under the dispatcher's lock.
+	 * calls {@link Dispatcher#tryCatchUp()} later. It must be quick, and take no lock.
 	 * @param running number of calls that have not returned
 	 */
 	default int allowed(int wanted, int running) {
 		return wanted;
 	}
 
-	/** A call begins. Called under the dispatcher's lock. */
+	/** A call begins. It must be quick, and take no lock. */
 	default void callBegins() {
 	}
 

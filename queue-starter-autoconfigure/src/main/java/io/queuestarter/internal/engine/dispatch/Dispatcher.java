@@ -1,42 +1,47 @@
 package io.queuestarter.internal.engine.dispatch;
 
-import java.util.BitSet;
+import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.IntSupplier;
 import java.util.function.ObjIntConsumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.lock.BriefLock;
 import io.queuestarter.internal.engine.dispatch.TaskQueue.Buffer;
+import io.queuestarter.internal.engine.gate.Gate;
+import io.queuestarter.internal.engine.gate.Grant;
+import io.queuestarter.internal.engine.gate.Limit;
+import io.queuestarter.internal.engine.gate.Obstacle;
+import io.queuestarter.internal.engine.gate.Scope;
+import io.queuestarter.internal.engine.gate.Usage;
 
 /**
- * Runs tasks on worker threads, and limits how many are in flight. Each lane has one
- * dispatcher, whose tasks are the polled records. <em>Thread-safe.</em>
+ * Runs tasks on worker threads, as far as its {@link Gate} lets them start. Each lane has
+ * one dispatcher, whose tasks are the polled records. <em>Thread-safe.</em>
  * <p>
- * Tasks wait for a slot in a {@link TaskQueue}, usually one for each partition. These
- * queues take turns, with one task or one {@linkplain Runs run} of quick tasks each, so a
- * long queue does not delay the others. With a {@link Tenancy}, tenants share the slots
- * instead.
+ * A task is submitted to a {@link TaskQueue}, usually that of its partition. It waits
+ * first for its key, and then in the {@linkplain Lines line} of its scope. The open lines
+ * take {@link Turns} for the slots.
  * <p>
  * A <em>regular</em> queue holds first attempts and may use all slots. A
- * <em>secondary</em> queue, such as that of the retries, may use only a quota of the
- * slots while regular tasks wait. When the number of waiting tasks falls to a <em>low
- * mark</em>, a listener is called, so that the consumer can add more records.
+ * <em>secondary</em> queue, such as that of the retries, may use only a quota of the slots
+ * while regular tasks wait. When the number of waiting tasks falls to a <em>low mark</em>,
+ * a listener is called, so that the consumer can add more records.
  */
 /*
- * A slot is the right to run one task. A worker runs one task after the other and ends
- * when no task waits. New workers start when tasks wait and slots are free, so no idle
- * thread waits for work.
+ * A worker runs one task after the other and ends when no task waits. New workers start
+ * when tasks wait and slots are free, so no idle thread waits for work.
  *
- * Submitting a task, taking the next one and releasing a slot happen under one lock, so
- * no task is missed. The lock is held for a few instructions only. It is never held while
- * a task runs, a thread starts or a listener is called.
+ * One lock guards all state. It is never held while a task runs, a thread starts or a
+ * listener is called. Workers pass it by while a Run is open.
  *
  * Public methods take the lock if they need it. The others expect the caller to hold it,
  * unless they say otherwise.
@@ -54,48 +59,64 @@ public final class Dispatcher<T> {
 	 */
 	private static final int OUTDATED_SHARE = 32;
 
-	final BriefLock lock = new BriefLock();
+	private static final int MIN_PLAN_LENGTH = 8;
 
-	final WaitingTasks<T> waitingTasks;
+	private static final int MAX_PLAN_LENGTH = 256;
 
-	/** Refers to {@code waitingTasks} if tasks have tenants, otherwise null. */
-	private final @Nullable TenantsInTurn<T> tenants;
+	private final BriefLock lock = new BriefLock();
+
+	private final Gate<T> gate = new Gate<>();
+
+	private final LanePause<T> pause = this.gate.add(new LanePause<>());
+
+	final LaneRate<T> rate = this.gate.add(new LaneRate<>());
 
 	final Slots<T> slots;
 
+	final Scoping<T> scoping;
+
+	final BacklogShare backlogShare = new BacklogShare();
+
+	final WaitingCounts counts;
+
+	final Turns<T> turns;
+
+	final Lines<T> lines;
+
 	final Workers workers;
 
-	final Runs<T> runs = new Runs<>(this);
-
-	/** Guarded by the lock. */
-	private boolean stopped;
-
-	/** Written under the lock, read without it. */
-	private volatile boolean paused;
-
-	/** Is called when so few tasks wait that the consumer should add more. */
-	private final Runnable lowMarkListener;
-
-	/** Guarded by the lock; null if tasks are not ordered. */
+	/** Null if tasks are not ordered. */
 	final @Nullable KeyOrdering<T> keyOrdering;
 
-	/** Guarded by the lock; the occupied slots that do not hold the key of their task. */
-	private final BitSet slotsWithoutKey = new BitSet();
+	private final @Nullable TaskOrder<T> order;
 
 	/** Null if every task runs alone. */
 	private final @Nullable BatchWorkers<T> batches;
 
-	private final @Nullable TaskOrder<T> order;
-
-	/** Set once, before the first task; null if every task runs. */
-	private @Nullable Superseding<T> superseding;
+	/** Is called when so few tasks wait that the consumer should add more. */
+	private final Runnable lowMarkListener;
 
 	private final SlotQuota retryQuota;
 
 	/** The quota of the queues that run only while no regular task waits. */
 	private final SlotQuota zeroQuota = new SlotQuota(0);
 
-	/** Creates a dispatcher without key order, batches or tenants. */
+	/** Set once, before the first task; null if every task runs. */
+	private @Nullable Superseding<T> superseding;
+
+	/** Set once, before the first task; null if there are no runs. */
+	private @Nullable Predicate<? super T> hasSucceeded;
+
+	/** Volatile; null while workers must take the lock. */
+	private volatile @Nullable Run<T> run;
+
+	/** Follows what the last run has used, so that planning costs little for each task. */
+	private int planLength = MIN_PLAN_LENGTH;
+
+	/** How often the lock was taken. */
+	private long locks;
+
+	/** Creates a dispatcher without key order, batches or scopes. */
 	public Dispatcher(int maxInFlight, int lowMark, Executor workers, TaskRunner<T> runner, Runnable lowMarkListener) {
 		this(maxInFlight, lowMark, workers, runner, lowMarkListener, null, null, null);
 	}
@@ -106,71 +127,66 @@ public final class Dispatcher<T> {
 	 * @param lowMark number of waiting tasks at which the listener is called
 	 * @param workers starts a worker; workers are started only for free slots
 	 * @param runner runs a task
-	 * @param lowMarkListener called when the number of waiting tasks drops to the common
-	 * low mark or to that of a queue; runs on a worker or on the thread that closes a
-	 * queue, and must be fast
-	 * @param order which tasks must run one after the other, or {@code null}; tasks that
-	 * wait for their key do not count as waiting for a slot, and tasks with the same key
-	 * may share a batch
-	 * @param batching batch settings, which replace {@code runner}; or {@code null} to
-	 * run each task alone
-	 * @param tenancy tenants of the tasks, or {@code null}
+	 * @param lowMarkListener called when the number of waiting tasks drops to the common low
+	 * mark or to that of a queue; runs on any thread, and must be fast
+	 * @param order which tasks must run one after the other, or {@code null}; tasks that wait
+	 * for their key do not count as waiting for a slot, and tasks with the same key may share
+	 * a batch
+	 * @param batching batch settings, which replace {@code runner}; or {@code null} to run
+	 * each task alone
+	 * @param scoping the scopes of the tasks, or {@code null} if all have that of the lane
 	 */
 	public Dispatcher(int maxInFlight, int lowMark, Executor workers, TaskRunner<T> runner, Runnable lowMarkListener,
-			@Nullable TaskOrder<T> order, @Nullable Batching<T> batching, @Nullable Tenancy<T> tenancy) {
+			@Nullable TaskOrder<T> order, @Nullable Batching<T> batching, @Nullable Scoping<T> scoping) {
 		if (maxInFlight < 1) {
 			throw new IllegalArgumentException("'maxInFlight' must be at least 1: " + maxInFlight);
 		}
-		BacklogShare backlog = new BacklogShare();
-		this.slots = new Slots<>(maxInFlight, backlog);
-		this.tenants = (tenancy != null) ? new TenantsInTurn<>(lowMark, backlog, this.slots, tenancy) : null;
-		this.waitingTasks = (this.tenants != null) ? this.tenants : new QueuesInTurn<>(lowMark, backlog);
+		this.scoping = (scoping != null) ? scoping : Scoping.none();
+		this.slots = this.gate.add(new Slots<>(maxInFlight));
+		this.counts = new WaitingCounts(lowMark);
+		this.turns = new Turns<>(this.scoping, this.slots, this.rate, this.backlogShare);
+		this.lines = new Lines<>(this.gate, this.scoping, this.slots, this.counts, this.turns);
 		this.lowMarkListener = lowMarkListener;
-		this.keyOrdering = (order != null) ? new KeyOrdering<>(order, this.waitingTasks) : null;
-		this.batches = (batching != null) ? new BatchWorkers<>(this, batching, this.lock.newCondition()) : null;
-		this.workers = new Workers(this.lock, workers,
-				(this.batches != null) ? this.batches::work : new SingleTaskWorkers<>(this, runner));
 		this.order = order;
+		this.keyOrdering = (order != null) ? new KeyOrdering<>(order, this.lines, this.gate) : null;
+		this.batches = (batching != null) ? new BatchWorkers<>(this, batching, this.lock.newCondition()) : null;
+		this.workers = new Workers(this, workers,
+				(this.batches != null) ? this.batches::work : new SingleTaskWorkers<>(this, runner));
 		this.retryQuota = new SlotQuota(Math.max(1, maxInFlight / RETRY_SHARE));
 	}
 
-	/**
-	 * Lets a worker take several quick tasks at once, unless tasks have keys or tenants.
-	 * Call it before the first task.
-	 */
-	public void allowRuns(RunRules<T> rules) {
-		if (this.keyOrdering == null && this.waitingTasks instanceof QueuesInTurn<T> queues) {
-			this.runs.allow(queues, rules);
-		}
+	// Setting up, before the first task
+
+	/** The gate, to which further limits can be added. */
+	public Gate<T> gate() {
+		return this.gate;
+	}
+
+	/** What the limits of the gate need in order to count slots. */
+	public Usage usage() {
+		return this.lines;
+	}
+
+	/** Lets a gate hold calls back although slots are free. */
+	public void limitCalls(CallGate callGate) {
+		this.workers.gate = callGate;
 	}
 
 	/**
-	 * Lets later tasks of a key replace those that wait. It needs an order. Call it
-	 * before the first regular queue is opened.
+	 * Lets workers go on without the lock, unless they run batches.
+	 * @param success whether a task has ended in a way that changes no limit
 	 */
+	public void allowRuns(Predicate<? super T> success) {
+		this.hasSucceeded = (this.batches == null) ? success : null;
+	}
+
+	/** Lets later tasks of a key replace those that wait. It needs an order. */
 	public void supersedeBy(Superseding<T> rule) {
 		Objects.requireNonNull(this.keyOrdering).supersedeBy(rule);
 		this.superseding = rule;
 	}
 
-	/**
-	 * Ends a task that has begun to wait outside the dispatcher, if a later one of its
-	 * key supersedes it.
-	 */
-	public void supersedeIfOutdated(T task) {
-		if (this.superseding != null) {
-			endAll(read(this.keyOrdering, (keys) -> keys.claimSuperseded(List.of(task)), List.of()));
-		}
-	}
-
-	boolean supersedes() {
-		return this.superseding != null;
-	}
-
-	/** Ends superseded tasks. The caller must not hold the lock. */
-	void endAll(List<T> superseded) {
-		superseded.forEach((task) -> Objects.requireNonNull(this.superseding).end(task));
-	}
+	// Task queues
 
 	/**
 	 * Opens a regular queue.
@@ -206,38 +222,6 @@ public final class Dispatcher<T> {
 	}
 
 	/**
-	 * Sets whether queues of a higher rank go first. Otherwise all queues take turns.
-	 */
-	public void useRanks(boolean isRanked) {
-		change(() -> this.waitingTasks.useRanks(isRanked));
-	}
-
-	/**
-	 * The load of each tenant that has a slot, and of a limited number of tenants that
-	 * had a slot recently.
-	 */
-	public List<TenantLoad> tenants() {
-		return read(this.tenants, TenantsInTurn::loads, List.of());
-	}
-
-	/** Number of free slots that are kept for small tenants; 0 without tenants. */
-	public int reserved() {
-		return read(this.tenants, (all) -> all.tenantSlots().reserved(), 0);
-	}
-
-	/**
-	 * Takes a start back from the rate limit and the tenant's usage, because the task got
-	 * a slot but does not run after all.
-	 */
-	public void refund(T task) {
-		this.slots.refund(task);
-		TenantsInTurn<T> all = this.tenants;
-		if (all != null) {
-			this.lock.run(() -> all.refund(task));
-		}
-	}
-
-	/**
 	 * Opens a secondary queue. Its tasks are not included in {@link #waiting()}.
 	 * @param share maximum number of slots while regular tasks wait; with 0, its tasks
 	 * run only if no regular task waits
@@ -262,23 +246,72 @@ public final class Dispatcher<T> {
 		return queue;
 	}
 
+	/** See {@link TaskQueue#submit(Collection)}. Takes the lock. */
+	void submit(TaskQueue<T> queue, Collection<? extends T> added) {
+		int workersToStart;
+		List<T> superseded = List.of();
+		lock();
+		try {
+			if (queue.closed || added.isEmpty()) {
+				return;
+			}
+			if (this.keyOrdering == null) {
+				for (T task : added) {
+					this.lines.add(new Entry<>(task, queue, null), null);
+				}
+			}
+			else {
+				this.keyOrdering.enter(queue, added);
+				superseded = this.keyOrdering.claimSuperseded(added);
+				signalLingering();
+			}
+			workersToStart = reserveWorkers();
+			openRun();
+		}
+		finally {
+			unlock();
+		}
+		try {
+			this.workers.start(workersToStart);
+		}
+		finally {
+			endAll(superseded);
+		}
+	}
+
 	/**
-	 * Releases the slot of a task that finished asynchronously. If no worker can be
-	 * started, {@link #catchUp()} tries again.
+	 * Ends a task that has begun to wait outside the dispatcher, if a later one of its
+	 * key supersedes it.
+	 */
+	public void supersedeIfOutdated(T task) {
+		if (this.superseding != null) {
+			endAll(readKeys((keys) -> keys.claimSuperseded(List.of(task)), List.of()));
+		}
+	}
+
+	/** Ends superseded tasks. The caller must not hold the lock. */
+	private void endAll(List<T> superseded) {
+		superseded.forEach((task) -> Objects.requireNonNull(this.superseding).end(task));
+	}
+
+	// Slots
+
+	/**
+	 * Releases the slot of a task that finished asynchronously. If no worker can be started,
+	 * {@link #catchUp()} tries again.
 	 * @param slot the slot of a run that returned {@code false}; release it only once
 	 */
 	public void release(int slot) {
-		int workersToStart;
-		this.lock.lock();
-		try {
-			free(slot);
-			signalFollowers();
-			workersToStart = reserveWorkers();
+		Slots.Slot<T> ended = this.slots.get(slot);
+		if (stepOrLock(Run.Caller.OTHER, ended) == null) {
+			try {
+				free(ended);
+				signalFollowers();
+			}
+			finally {
+				unlockAndGoOn();
+			}
 		}
-		finally {
-			this.lock.unlock();
-		}
-		this.workers.tryStart(workersToStart);
 	}
 
 	/**
@@ -289,138 +322,45 @@ public final class Dispatcher<T> {
 	 */
 	public void releaseKey(int slot, BooleanSupplier isStillOccupied) {
 		change(() -> {
-			if (isStillOccupied.getAsBoolean() && this.keyOrdering != null && !this.slotsWithoutKey.get(slot)) {
-				this.slotsWithoutKey.set(slot);
-				this.keyOrdering.freed(this.slots.task(slot));
+			Entry<T> entry = this.slots.get(slot).entry;
+			if (entry != null && isStillOccupied.getAsBoolean() && this.keyOrdering != null) {
+				this.keyOrdering.freed(entry);
 				signalFollowers();
 			}
 		});
 	}
 
-	/** The key of a task, or null if it is not ordered. */
-	public @Nullable Object keyOf(T task) {
-		return (this.order != null) ? this.order.keyOf(task) : null;
+	/** Takes a start back from the limits, because its task does not run after all. */
+	public void refund(T task) {
+		change(() -> {
+			Scope scope = this.scoping.scopeOf().apply(task);
+			this.gate.refund(task);
+			this.turns.refund(this.lines.find(scope.share()), task, this.scoping.now());
+			this.lines.recheck(scope.share());
+		});
 	}
 
-	/**
-	 * Resumes after {@link #stop()}.
-	 */
+	// Changing the limits. Running tasks continue, and waiting tasks are kept
+
+	/** Resumes after {@link #stop()}. */
 	public void start() {
-		changeAndSignal(() -> this.stopped = false);
+		changeAndSignal(() -> this.pause.isStopped = false);
 		catchUp();
 	}
 
-	/**
-	 * Updates the reserve for small tenants, and starts workers that could not be started
-	 * before. Call it regularly: {@link #release(int)} hides such failures, because it
-	 * may run on a thread of the handler.
-	 */
-	public void catchUp() {
-		this.workers.start(locked(() -> {
-			if (this.tenants != null) {
-				this.tenants.update();
-			}
-			return reserveWorkers();
-		}));
-	}
-
-	/**
-	 * Lets a gate hold calls back although slots are free. Set it before the first task.
-	 */
-	public void gate(CallGate gate) {
-		this.workers.gate(gate);
-	}
-
-	/**
-	 * Starts the workers that the gate allows now, without waiting for the lock.
-	 * @return {@code false} if the caller must try again
-	 */
-	public boolean tryCatchUp() {
-		if (!this.lock.tryLock()) {
-			return false;
-		}
-		int workersToStart;
-		try {
-			workersToStart = reserveWorkers();
-		}
-		finally {
-			this.lock.unlock();
-		}
-		this.workers.tryStart(workersToStart);
-		return true;
-	}
-
-	/**
-	 * Stops taking tasks. Running tasks continue and waiting tasks are kept.
-	 */
+	/** Stops taking tasks. */
 	public void stop() {
-		changeAndSignal(() -> this.stopped = true);
+		changeAndSignal(() -> this.pause.isStopped = true);
 	}
 
-	/**
-	 * Pauses or continues, independently of {@link #stop()}. Running tasks continue and
-	 * waiting tasks are kept.
-	 */
+	/** Pauses or continues, independently of {@link #stop()}. */
 	public void pause(boolean isPaused) {
-		changeAndSignal(() -> this.paused = isPaused);
+		changeAndSignal(() -> this.pause.isPaused = isPaused);
 	}
 
-	public boolean isPaused() {
-		return this.paused;
-	}
-
-	/**
-	 * Number of tasks in regular queues that wait for a slot; may be slightly outdated.
-	 */
-	public int waiting() {
-		return this.waitingTasks.regular();
-	}
-
-	/**
-	 * Number of waiting tasks that count towards the common record buffer, which limits
-	 * how far polling runs ahead; may be slightly outdated.
-	 */
-	public int buffered() {
-		return this.waitingTasks.buffered();
-	}
-
-	/**
-	 * Number of waiting tasks that count towards the separate buffer of the gaps of
-	 * {@code fresh-first}; may be slightly outdated.
-	 */
-	public int backlog() {
-		return this.waitingTasks.backlog();
-	}
-
-	/**
-	 * Number of tasks that wait for another task with the same key; 0 without an order.
-	 */
-	public int waitingForKey() {
-		return read(this.keyOrdering, KeyOrdering::waiting, 0);
-	}
-
-	/** Whether tasks with the same key must run one after the other. */
-	public boolean isOrdered() {
-		return this.keyOrdering != null;
-	}
-
-	/** Number of keys with an unfinished task. Takes the lock. */
-	int activeKeys() {
-		return read(this.keyOrdering, KeyOrdering::keys, 0);
-	}
-
-	/** Number of occupied slots. */
-	public int inFlight() {
-		return locked(this.slots::occupied);
-	}
-
-	/** Number of slots, which is the highest possible limit. It never falls. */
-	public int size() {
-		return this.slots.size();
-	}
-
-	public int batchSize() {
-		return (this.batches != null) ? this.batches.size() : 1;
+	/** Sets whether queues of a higher rank go first. Otherwise all queues take turns. */
+	public void useRanks(boolean isRanked) {
+		change(() -> this.turns.useRanks(isRanked));
 	}
 
 	public void maxConcurrentBatches(int count) {
@@ -438,89 +378,235 @@ public final class Dispatcher<T> {
 		change(() -> this.slots.grow(size));
 	}
 
-	/** Current maximum number of tasks in flight. */
-	public int limit() {
-		return locked(this.slots::limit);
-	}
-
 	/**
-	 * Changes the maximum number of tasks in flight. Running tasks continue.
+	 * Changes the maximum number of tasks in flight.
 	 * @param limit from 1 to the number of slots
 	 */
 	public void limit(int limit) {
 		change(() -> {
 			this.slots.limit(limit);
 			this.retryQuota.limit(Math.max(1, limit / RETRY_SHARE));
-			if (this.tenants != null) {
-				this.tenants.followLimit();
-			}
+			this.lines.askAfterNewLimit();
 		});
-	}
-
-	/**
-	 * Gives a tenant a limit of its own. Running tasks continue.
-	 * @param limit zero or more; {@code null} removes it
-	 */
-	public void limit(String tenant, @Nullable Integer limit) {
-		change(() -> Objects.requireNonNull(this.tenants).limit(tenant, limit));
-	}
-
-	/**
-	 * Notes that a call of a tenant has timed out. Call it before its slot is released.
-	 * @return whether the tenant's last call has timed out, too
-	 */
-	public boolean timedOut(String tenant) {
-		return read(this.tenants, (all) -> all.timedOut(tenant), false);
-	}
-
-	/** Whether tasks wait for slots that are kept from {@link SilentTenants}. */
-	public boolean withholdsSlots() {
-		return read(this.tenants, TenantsInTurn::withholdsSlots, false);
-	}
-
-	/** Lets a gate hold tenants. Set it before the first task. */
-	public void gateTenants(TenantGate<T> gate) {
-		this.lock.run(() -> Objects.requireNonNull(this.tenants).gate(gate));
-	}
-
-	/** Asks the gate again whether a tenant is held. */
-	public void recheckTenant(String tenant) {
-		changeAndSignal(() -> Objects.requireNonNull(this.tenants).recheck(tenant));
-	}
-
-	/**
-	 * Asks the gate again about all tenants with waiting tasks.
-	 * @return starts the workers for the tasks that may run now; the caller must run it
-	 */
-	public Runnable recheckTenants() {
-		int workersToStart = locked(() -> {
-			Objects.requireNonNull(this.tenants).recheck();
-			signalLingering();
-			return reserveWorkers();
-		});
-		return () -> this.workers.tryStart(workersToStart);
 	}
 
 	/**
 	 * Sets, replaces or removes the limit per second. Must not be called concurrently.
 	 */
 	public void limitRate(@Nullable RateLimiter<T> limiter) {
-		RateLimiter<T> before = this.slots.rateLimiter;
+		RateLimiter<T> before = this.rate.limiter;
 		if (before == limiter) {
 			return;
 		}
 		if (before != null) {
 			before.dispatchers.remove(this);
 		}
-		change(() -> this.slots.rateLimiter = limiter);
+		change(() -> this.rate.limiter = limiter);
 		if (limiter != null) {
 			limiter.dispatchers.add(this);
 		}
 	}
 
-	/** Number of slots that a tenant occupies. */
-	public int inFlight(String tenant) {
-		return read(this.tenants, (all) -> all.tenantSlots().inFlight(tenant), 0);
+	/** Asks the gate again about the lines of a scope. */
+	public void recheck(Scope scope) {
+		recheckLater(scope).run();
+	}
+
+	/**
+	 * Like {@link #recheck}, but starts no task yet.
+	 * @return starts the workers for the tasks that may run now; the caller must run it
+	 */
+	public Runnable recheckLater(Scope scope) {
+		int workersToStart = read(() -> {
+			this.lines.recheck(scope);
+			signalLingering();
+			return reserveWorkers();
+		});
+		return () -> this.workers.tryStart(workersToStart);
+	}
+
+	/** Moves the waiting tasks whose {@linkplain Limit#kindOf kind} has changed. */
+	public void sortAgain() {
+		changeAndSignal(this.lines::sortAgain);
+	}
+
+	/**
+	 * Moves tasks to the end of the lines to which they now belong, in this order. Those
+	 * that no longer wait are left alone.
+	 */
+	public void requeue(List<Entry<T>> entries) {
+		change(() -> {
+			entries.forEach(this.lines::requeue);
+			entries.stream().map((entry) -> entry.line().id.scope()).distinct().forEach(this.lines::recheck);
+		});
+	}
+
+	/** Drops matching tasks of closed lines, which could otherwise stay for hours. */
+	public void dropFromClosedLines(Predicate<? super T> shouldDrop) {
+		change(() -> this.lines.drop(this.lines.parts((line) -> line.closedBy != null), shouldDrop));
+	}
+
+	/**
+	 * Updates the reserve for small scopes, and starts workers that could not be started
+	 * before. Call it regularly: {@link #release(int)} hides such failures, because it may
+	 * run on a thread of the handler.
+	 */
+	public void catchUp() {
+		this.workers.start(read(() -> {
+			this.turns.update(this.lines.hasWaiting(Scope.LANE));
+			return reserveWorkers();
+		}));
+	}
+
+	/**
+	 * Starts the workers that the {@link CallGate} allows now, without waiting for the lock.
+	 * @return {@code false} if the caller must try again
+	 */
+	public boolean tryCatchUp() {
+		if (!this.lock.tryLock()) {
+			return false;
+		}
+		closeRunOrUnlock();
+		unlockAndGoOn();
+		return true;
+	}
+
+	// Reading
+
+	public boolean isPaused() {
+		return this.pause.isPaused;
+	}
+
+	/** Number of tasks in regular queues that wait for a slot; may be slightly outdated. */
+	public int waiting() {
+		return withoutClaimed(this.counts.regular());
+	}
+
+	/**
+	 * Number of waiting tasks that count towards the common record buffer, which limits how
+	 * far polling runs ahead; may be slightly outdated.
+	 */
+	public int buffered() {
+		return withoutClaimed(this.counts.buffered());
+	}
+
+	private int withoutClaimed(int tasks) {
+		Run<T> open = this.run;
+		return (open != null) ? Math.max(0, tasks - open.claimed()) : tasks;
+	}
+
+	/**
+	 * Number of waiting tasks that count towards the separate buffer of the gaps of
+	 * {@code fresh-first}; may be slightly outdated.
+	 */
+	public int backlog() {
+		return withoutClaimed(this.counts.backlog());
+	}
+
+	/** Number of tasks that an obstacle has {@linkplain Obstacle#parks() parked}. */
+	public int parked() {
+		return this.counts.parked();
+	}
+
+	/** Number of tasks that wait for another task with the same key; 0 without an order. */
+	public int waitingForKey() {
+		return readKeys(KeyOrdering::waiting, 0);
+	}
+
+	/** Whether tasks with the same key must run one after the other. */
+	public boolean isOrdered() {
+		return this.keyOrdering != null;
+	}
+
+	/** The key of a task, or null if it is not ordered. */
+	public @Nullable Object keyOf(T task) {
+		return (this.order != null) ? this.order.keyOf(task) : null;
+	}
+
+	/** Number of keys with an unfinished task. Takes the lock. */
+	int activeKeys() {
+		return readKeys(KeyOrdering::keys, 0);
+	}
+
+	/** How often any thread has taken the lock, without this call. */
+	public long locksTaken() {
+		return read(() -> --this.locks);
+	}
+
+	/** Number of occupied slots. */
+	public int inFlight() {
+		return read(() -> this.slots.occupied);
+	}
+
+	/** Number of slots that the tasks of a scope occupy. */
+	public int inFlight(Scope scope) {
+		return read(() -> this.lines.slotsOf(scope));
+	}
+
+	/** Number of slots, which is the highest possible limit. It never falls. */
+	public int size() {
+		return this.slots.size();
+	}
+
+	public int batchSize() {
+		return (this.batches != null) ? this.batches.size() : 1;
+	}
+
+	/** Current maximum number of tasks in flight. */
+	public int limit() {
+		return this.slots.limit();
+	}
+
+	/** Number of free slots that are kept for small scopes. */
+	public int reserved() {
+		return read(this.turns.usage::reserved);
+	}
+
+	/**
+	 * The load of each scope that has a share of the slots, and of a limited number that had
+	 * a slot recently.
+	 */
+	public List<ShareLoad> shares() {
+		return read(() -> this.turns.usage.loads((name) -> this.lines.waitingOf(new Scope(null, name))));
+	}
+
+	/** Whether tasks wait for slots that are kept from scopes whose calls may hang. */
+	public boolean withholdsSlots() {
+		return read(() -> this.lines
+			.parts((line) -> line.obstacle() == Obstacle.SILENCE || line.obstacle() == Obstacle.BRIEF_SILENCE)
+			.stream()
+			.anyMatch((part) -> !part.queue.paused));
+	}
+
+	/**
+	 * The tasks whose line an obstacle has closed, unless their queue is paused.
+	 * @param isOf selects their scopes; called under the lock
+	 * @param onlyNewest whether the last task of each line and queue is enough
+	 */
+	public List<Entry<T>> closedBy(Obstacle obstacle, Predicate<Scope> isOf, boolean onlyNewest) {
+		return read(() -> this.lines.parts((line) -> line.obstacle() == obstacle && isOf.test(line.id.scope()))
+			.stream()
+			.filter((part) -> !part.queue.paused)
+			.flatMap((part) -> onlyNewest ? Stream.ofNullable(part.tasks.last) : part.tasks.toList().stream())
+			.toList());
+	}
+
+	/** Why the line of a task is closed, or null. Needs no lock. */
+	@Nullable Obstacle closedBy(T task) {
+		Grant grant = this.gate.grant(this.lines.lineOf(task));
+		return (grant != null && grant.closes()) ? grant.reason() : null;
+	}
+
+	/** What a task waits for, given that its task queue is not paused. Takes the lock. */
+	Obstacle obstacle(T task) {
+		return read(() -> {
+			if (isPaused()) {
+				return Obstacle.PAUSE;
+			}
+			Obstacle ofKey = (this.keyOrdering != null) ? this.keyOrdering.obstacle(task) : null;
+			Obstacle own = (ofKey != null) ? ofKey : closedBy(task);
+			return (own != null) ? own : isBelowBound(task) ? this.gate.laneReason() : Obstacle.SLOT;
+		});
 	}
 
 	/** Visits the tasks in flight. Tasks that start or end meanwhile may be missed. */
@@ -533,45 +619,140 @@ public final class Dispatcher<T> {
 	 * @param visitor gets the task and the rank of its queue; called under the lock
 	 */
 	public void forEachNext(ObjIntConsumer<? super T> visitor) {
-		this.lock.run(() -> {
-			if (!isStoppedOrPaused()) {
-				this.waitingTasks.forEachNext(visitor);
-			}
+		read(() -> {
+			this.lines.parts((line) -> line.closedBy == null && !isStoppedOrPaused())
+				.stream()
+				.map((part) -> part.queue)
+				.filter((queue) -> !queue.paused)
+				.distinct()
+				.forEach((queue) -> visitor.accept(Objects.requireNonNull(queue.firstInTurn()), queue.rank));
+			return true;
 		});
 	}
 
-	/** Takes the lock to read a value of an optional part. */
-	<P, R> R read(@Nullable P part, Function<P, R> reader, R ifAbsent) {
-		return (part != null) ? this.lock.get(() -> reader.apply(part)) : ifAbsent;
+	boolean supersedes() {
+		return this.superseding != null;
 	}
 
-	/** Takes the lock to read a number. */
-	int locked(IntSupplier number) {
+	// The lock
+
+	/** Takes the lock, and applies the steps that workers have taken without it. */
+	void lock() {
 		this.lock.lock();
+		closeRunOrUnlock();
+	}
+
+	private void closeRunOrUnlock() {
+		this.locks++;
+		Run<T> open = this.run;
+		if (open != null) {
+			this.run = null;
+			try {
+				this.planLength = Math.clamp(Math.max(2L * open.close(), this.planLength / 2), MIN_PLAN_LENGTH,
+						MAX_PLAN_LENGTH);
+			}
+			catch (Throwable ex) {
+				this.lock.unlock();
+				throw ex;
+			}
+		}
+	}
+
+	/** Releases the lock, and tells the consumer if there is room for more tasks. */
+	void unlock() {
+		boolean hasRoom = this.lock.getHoldCount() == 1 && this.counts.takeRoom();
+		this.lock.unlock();
+		if (hasRoom) {
+			this.lowMarkListener.run();
+		}
+	}
+
+	/** Releases the lock, and starts workers for the tasks that may run now. */
+	void unlockAndGoOn() {
+		int workersToStart = 0;
 		try {
-			return number.getAsInt();
+			workersToStart = reserveWorkers();
+			openRun();
 		}
 		finally {
-			this.lock.unlock();
+			try {
+				unlock();
+			}
+			finally {
+				this.workers.tryStart(workersToStart);
+			}
 		}
 	}
 
 	/**
-	 * Takes the lock, ends all runs and changes state. Then starts workers for tasks that
-	 * may run now.
+	 * Takes a step of the open run, or else the lock. The caller must not hold the lock.
+	 * @return null if the caller holds the lock now
 	 */
-	void change(Runnable change) {
-		int workersToStart;
-		this.lock.lock();
-		try {
-			this.runs.takeBackAll();
-			change.run();
-			workersToStart = reserveWorkers();
-		}
-		finally {
+	Run.@Nullable Step<T> stepOrLock(Run.Caller caller, Slots.@Nullable Slot<T> ended) {
+		Run<T> open = this.run;
+		Run.Step<T> step = (open != null) ? open.step(caller, ended) : null;
+		if (step == null) {
+			this.lock.lock();
+			// The last holder may have opened a new run. Otherwise each worker that has
+			// waited for the lock would plan one.
+			Run<T> newer = this.run;
+			step = (newer != null && newer != open) ? newer.step(caller, ended) : null;
+			if (step == null) {
+				closeRunOrUnlock();
+				return null;
+			}
 			this.lock.unlock();
 		}
-		this.workers.tryStart(workersToStart);
+		this.workers.tryStart(step.workersToStart);
+		return step;
+	}
+
+	private void openRun() {
+		if (this.hasSucceeded == null || this.lock.getHoldCount() > 1) {
+			return;
+		}
+		try {
+			RunPlan<T> plan = RunPlan.of(this, this.planLength);
+			this.run = (plan != null) ? new Run<>(this, plan) : null;
+		}
+		catch (OutOfMemoryError ex) {
+			// Workers then take the lock.
+			this.run = null;
+		}
+	}
+
+	/** Whether the end of a task changes nothing but its slot and key. Needs no lock. */
+	boolean mayEndInRun(Entry<T> entry) {
+		KeyState<T> key = entry.key;
+		return Objects.requireNonNull(this.hasSucceeded).test(entry.task)
+				&& (key == null || (key.isPlain() && Objects.requireNonNull(this.order).isFinished(entry.task)));
+	}
+
+	/** Takes the lock to read something. */
+	public <R extends @Nullable Object> R read(Supplier<R> reader) {
+		lock();
+		try {
+			return reader.get();
+		}
+		finally {
+			unlock();
+		}
+	}
+
+	<R> R readKeys(Function<KeyOrdering<T>, R> reader, R withoutOrder) {
+		KeyOrdering<T> keys = this.keyOrdering;
+		return (keys != null) ? read(() -> reader.apply(keys)) : withoutOrder;
+	}
+
+	/** Takes the lock and changes state. Then starts workers for tasks that may run now. */
+	public void change(Runnable change) {
+		lock();
+		try {
+			change.run();
+		}
+		finally {
+			unlockAndGoOn();
+		}
 	}
 
 	/** Like {@link #change}, but also wakes the workers that linger to fill a batch. */
@@ -582,22 +763,13 @@ public final class Dispatcher<T> {
 		});
 	}
 
-	/**
-	 * Calls the listener and starts workers, as decided under the lock. The caller must
-	 * not hold the lock.
-	 */
-	void notifyAndStartWorkers(boolean lowMarkReached, int workersToStart) {
-		if (lowMarkReached) {
-			this.lowMarkListener.run();
-		}
-		this.workers.tryStart(workersToStart);
-	}
+	// Taking tasks
 
 	/**
 	 * Wakes the workers that linger to fill a batch, because they may now find a task
 	 * with the same key or a free slot.
 	 */
-	void signalFollowers() {
+	private void signalFollowers() {
 		if (this.keyOrdering != null) {
 			signalLingering();
 		}
@@ -609,106 +781,91 @@ public final class Dispatcher<T> {
 		}
 	}
 
-	/** What a task waits for, given that its task queue is not paused. */
-	Obstacle obstacle(T task) {
-		if (this.paused) {
-			return Obstacle.PAUSE;
-		}
-		if (this.keyOrdering != null && this.keyOrdering.isFollower(task)) {
-			return Obstacle.KEY;
-		}
-		if (this.keyOrdering != null && this.keyOrdering.awaitsLastCall(task)) {
-			return Obstacle.CALL;
-		}
-		Obstacle hold = holdOf(task);
-		if (hold != null) {
-			return hold;
-		}
-		if (this.tenants != null && this.tenants.mustWait(this.tenants.tenantOf(task))) {
-			return Obstacle.TENANT;
-		}
-		return (this.slots.isThrottled() && mayStart(task)) ? Obstacle.RATE : Obstacle.SLOT;
-	}
-
-	/** Why the tenant of a task is held, or null. Needs no lock. */
-	@Nullable Obstacle holdOf(T task) {
-		return (this.tenants != null) ? this.tenants.holdOf(task) : null;
-	}
-
-	boolean hasLineOfTenant(T task) {
-		return read(this.tenants, (all) -> all.hasLine(all.tenantOf(task)), false);
-	}
-
-	private boolean mayStart(T task) {
-		return this.tenants == null || this.tenants.mayStart(task);
-	}
-
-	/**
-	 * Whether a slot is free, but not for the tenant of a task. A rate does not count,
-	 * because it may allow further tasks in a moment.
-	 */
-	boolean isWithheldFrom(T task) {
-		return this.slots.unused() > 0 && !mayStart(task) && holdOf(task) != Obstacle.TENANT_RATE;
-	}
-
 	boolean isStoppedOrPaused() {
-		return this.stopped || this.paused;
+		return this.pause.applies();
 	}
 
 	/** Whether a worker may take a task, or the first task of a batch. */
 	boolean mayCall() {
-		return mayTake() && this.workers.mayCall(this.waitingTasks.extraCalls());
+		return available() > 0 && this.workers.mayCall(this.turns.extraCalls());
 	}
 
-	boolean mayTake() {
-		return !isStoppedOrPaused() && availableSlots() > 0;
+	/** Number of tasks that may start now, whatever their line is. */
+	int available() {
+		int available = this.gate.grantLane();
+		int yielding = this.counts.yielding();
+		if (yielding == 0 || !supersedes()) {
+			return available;
+		}
+		int ofYielding = Math.max(batchSize(), this.slots.limit() / OUTDATED_SHARE);
+		return Math.min(available,
+				this.counts.all() - yielding + Math.max(0, ofYielding - this.backlogShare.runningOfYielding()));
 	}
 
-	private int availableSlots() {
-		int available = this.slots.available();
-		return supersedes()
-				? Math.min(available,
-						this.waitingTasks.startableWithin(Math.max(batchSize(), this.slots.limit() / OUTDATED_SHARE)))
-				: available;
+	/** Whether its line and the reserve for small scopes let a task have a free slot. */
+	boolean mayStart(T task) {
+		return isBelowBound(task) && closedBy(task) == null;
+	}
+
+	private boolean isBelowBound(T task) {
+		return this.lines.slotsOf(this.scoping.scopeOf().apply(task).share()) < this.turns.bound();
+	}
+
+	/** The task whose turn it is, or null. The caller must {@link #take} it. */
+	@Nullable Entry<T> next() {
+		return this.lines.next(this::hasQuotaLeft);
 	}
 
 	/**
-	 * Takes the next task with the same key, if it may join the batch of the given task.
-	 * @return its slot, or {@link Slots#NONE}
+	 * Whether its quota lets a queue start a task. A used-up quota is ignored while no
+	 * regular task can start, because the slot would stay empty.
 	 */
-	int takeFollower(T task) {
-		KeyOrdering.Follower<T> next = (this.keyOrdering != null) ? this.keyOrdering.join(task, this::mayStart) : null;
-		return (next != null) ? occupy(next.queue(), next.task()) : Slots.NONE;
+	boolean hasQuotaLeft(TaskQueue<T> queue) {
+		return !queue.quota.isUsedUp() || this.turns.startable(true) == 0;
 	}
 
-	/** Takes the next task of a queue and occupies a slot. */
-	int take(TaskQueue<T> queue) {
-		return occupy(queue, this.waitingTasks.take(queue));
-	}
-
-	private int occupy(TaskQueue<T> queue, T task) {
-		int slot = this.slots.occupy(queue, task);
-		if (this.tenants != null) {
-			this.tenants.occupied(task, 1);
-			this.tenants.started(task);
-		}
-		if (this.keyOrdering != null) {
-			this.keyOrdering.taken(task);
-		}
+	/** Gives a task a slot. */
+	Slots.Slot<T> take(Entry<T> entry) {
+		started(entry, this.scoping.now());
+		Slots.Slot<T> slot = this.slots.occupy(entry);
+		this.lines.askAfterStart(entry.line());
 		return slot;
 	}
 
-	void free(int slot) {
-		T task = this.slots.free(slot);
-		if (this.tenants != null) {
-			this.tenants.occupied(task, -1);
+	void free(Slots.Slot<T> slot) {
+		Entry<T> entry = slot.occupant();
+		this.slots.free(slot);
+		ended(entry, this.scoping.now());
+		this.lines.askAfterEnd(entry.line());
+	}
+
+	/** Counts a task that has got a slot. */
+	void started(Entry<T> entry, long nowNanos) {
+		this.lines.started(entry, nowNanos);
+		entry.queue.quota.occupied();
+		this.backlogShare.started(entry.queue);
+		if (entry.key != null) {
+			entry.key.countSlot(entry.task, 1);
 		}
-		if (this.slotsWithoutKey.get(slot)) {
-			this.slotsWithoutKey.clear(slot);
+	}
+
+	/** Counts a task that has given up its slot. */
+	void ended(Entry<T> entry, long nowNanos) {
+		entry.queue.quota.freed();
+		this.backlogShare.ended(entry.queue);
+		// The next task of the key goes first, so that its scope is known to wait.
+		if (this.keyOrdering != null) {
+			this.keyOrdering.freed(entry);
 		}
-		else if (this.keyOrdering != null) {
-			this.keyOrdering.freed(task);
-		}
+		this.lines.ended(entry, nowNanos);
+	}
+
+	/** Counts a task that has given its slot and its key to its follower. */
+	void passedOn(Entry<T> entry, Entry<T> follower, long nowNanos) {
+		Objects.requireNonNull(this.keyOrdering).passOn(entry, follower);
+		follower.enter(entry.line());
+		started(follower, nowNanos);
+		ended(entry, nowNanos);
 	}
 
 	/**
@@ -716,30 +873,29 @@ public final class Dispatcher<T> {
 	 * @return the number of workers that the caller must start after it has released the
 	 * lock
 	 */
-	int reserveWorkers() {
-		return isStoppedOrPaused() ? 0 : this.workers.reserve(workersWanted(), this.waitingTasks.extraCalls());
+	private int reserveWorkers() {
+		return this.workers.reserve(workersWanted(), this.turns.extraCalls());
 	}
 
 	/**
-	 * Number of workers that could take a task now. First attempts are <em>regular</em>
-	 * tasks, which can share a batch. Each <em>secondary</em> task, such as a retry, is
-	 * assumed to need its own worker. Also wakes the workers that linger to fill a batch.
+	 * Number of workers that could take a task now. Regular tasks can share a batch. Each
+	 * secondary task, such as a retry, is assumed to need its own worker. Also wakes the
+	 * workers that linger to fill a batch.
 	 */
 	private int workersWanted() {
-		int free = availableSlots();
+		int free = available();
 		if (free == 0) {
 			return 0;
 		}
-		int regular = this.waitingTasks.startable(true);
-		int secondary = this.waitingTasks.startable(false);
-		BatchWorkers<T> batchWorkers = this.batches;
-		if (batchWorkers == null) {
-			return Math.min(Math.ceilDiv(regular, this.runs.length()) + secondary, free);
+		int regular = this.turns.startable(true);
+		int secondary = this.turns.startable(false);
+		if (this.batches == null) {
+			return Math.min(regular + secondary, free);
 		}
 		if (regular > 0) {
-			batchWorkers.signal();
+			this.batches.signal();
 		}
-		return batchWorkers.workersNeeded(secondary, regular, free);
+		return this.batches.workersNeeded(secondary, regular, free);
 	}
 
 }

@@ -1,6 +1,5 @@
 package io.queuestarter.internal.engine.dispatch;
 
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -11,10 +10,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.Queue;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 
 import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.dispatch.KeyState.Companion;
+import io.queuestarter.internal.engine.gate.Gate;
+import io.queuestarter.internal.engine.gate.Obstacle;
 
 /**
  * Runs tasks with the same key one after the other. The first task <em>owns</em> the key
@@ -41,27 +43,25 @@ final class KeyOrdering<T> {
 	private final TaskOrder<T> order;
 
 	/** Receives the tasks that may run. */
-	private final WaitingTasks<T> waitingTasks;
+	private final Lines<T> lines;
 
-	private final Map<Object, KeyState<T>> keyStates = new HashMap<>();
+	private final Gate<T> gate;
+
+	private final Map<Object, KeyState<T>> keys = new HashMap<>();
 
 	/** Number of tasks that wait for their key. */
 	private int waiting;
 
 	private @Nullable Superseding<T> superseding;
 
-	KeyOrdering(TaskOrder<T> order, WaitingTasks<T> waitingTasks) {
+	KeyOrdering(TaskOrder<T> order, Lines<T> lines, Gate<T> gate) {
 		this.order = order;
-		this.waitingTasks = waitingTasks;
+		this.lines = lines;
+		this.gate = gate;
 	}
 
 	void supersedeBy(Superseding<T> rule) {
 		this.superseding = rule;
-	}
-
-	/** Creates a collection for tasks that wait for a slot. */
-	Queue<T> newLine() {
-		return (this.superseding != null) ? new KeyedLine<>(this.order) : new ArrayDeque<>(2);
 	}
 
 	/**
@@ -75,31 +75,29 @@ final class KeyOrdering<T> {
 		}
 		List<T> claimed = new ArrayList<>();
 		for (T task : tasks) {
-			KeyState<T> keyState = isSupersedable(task) ? this.keyStates.get(this.order.keyOf(task)) : null;
-			Follower<T> last = (keyState != null && keyState.followers != null) ? keyState.followers.peekLast() : null;
+			KeyState<T> key = isSupersedable(task) ? keyOf(task) : null;
+			Entry<T> last = (key != null) ? key.last : null;
 			// The last follower stands for all that were submitted with it.
-			if (keyState != null && last != null
-					&& (last.task() == task || keyState.task == task || keyState.companion(task) != null)) {
-				claimSuperseded(keyState, rule, claimed);
+			if (key != null && last != null && (last.task == task || key.owner == task || key.companion(task) != null)) {
+				claimSuperseded(key, rule, claimed);
 			}
 		}
 		return claimed;
 	}
 
-	private void claimSuperseded(KeyState<T> keyState, Superseding<T> rule, List<T> claimed) {
+	private void claimSuperseded(KeyState<T> key, Superseding<T> rule, List<T> claimed) {
 		Map<Object, T> newest = new HashMap<>(2);
-		for (Follower<T> follower : keyState.followers().reversed()) {
-			if (!claim(follower.task(), false, newest, claimed) && rule.maySupersede(follower.task())) {
-				newest.putIfAbsent(rule.scopeOf(follower.task()), follower.task());
+		for (Entry<T> follower = key.last; follower != null; follower = follower.previous) {
+			if (!claim(follower.task, false, newest, claimed) && rule.maySupersede(follower.task)) {
+				newest.putIfAbsent(rule.scopeOf(follower.task), follower.task);
 			}
 		}
-		if (keyState.companions != null) {
-			keyState.companions.forEach((companion) -> claim(companion.task, false, newest, claimed));
+		if (key.companions != null) {
+			key.companions.forEach((companion) -> claim(companion.task, false, newest, claimed));
 		}
-		T owner = keyState.task;
-		if (claim(owner, keyState.slots > 0 && keyState.queue == null, newest, claimed)
-				&& !rule.keepsPlace(Objects.requireNonNull(newest.get(rule.scopeOf(owner))))) {
-			this.waitingTasks.remove(keyState.lastQueue, owner);
+		if (claim(key.owner, key.slots > 0 && key.retryQueue == null, newest, claimed)
+				&& !rule.keepsPlace(Objects.requireNonNull(newest.get(rule.scopeOf(key.owner))))) {
+			withdrawOwner(key);
 		}
 	}
 
@@ -114,52 +112,64 @@ final class KeyOrdering<T> {
 		return this.superseding != null && this.superseding.scopeOf(task) != null;
 	}
 
-	/** Adds tasks. Tasks that need not wait for their key go to their queue. */
+	/** Adds tasks. Tasks that need not wait for their key go to their line. */
 	void enter(TaskQueue<T> queue, Collection<? extends T> tasks) {
 		for (T task : tasks) {
-			if (tryAcquireKey(queue, task)) {
-				this.waitingTasks.add(queue, task);
+			Object id = this.order.keyOf(task);
+			KeyState<T> key = (id != null) ? this.keys.get(id) : null;
+			if (id != null && key == null) {
+				key = new KeyState<>(id, task);
+				this.keys.put(id, key);
+			}
+			// A retried task still owns its key. It waits only until its last call, and those
+			// of its companions, have returned.
+			if (key == null || (key.owner == task && key.slots == 0)) {
+				queue(new Entry<>(task, queue, key), null);
+			}
+			else {
+				await(key, queue, task);
 			}
 		}
 	}
 
-	/** Returns whether a task may be queued now. Otherwise it waits for its key. */
-	private boolean tryAcquireKey(TaskQueue<T> queue, T task) {
-		Object key = this.order.keyOf(task);
-		if (key == null) {
-			return true;
+	/**
+	 * Lets a task wait for a slot. A key has at most one entry in the lines.
+	 * @param place the entry whose place it takes, or null
+	 */
+	private void queue(Entry<T> submitted, @Nullable Entry<T> place) {
+		TaskQueue<T> inherited = (this.superseding != null) ? this.superseding.inheritedQueue(submitted.task) : null;
+		Entry<T> entry = (inherited != null && !inherited.closed) ? new Entry<>(submitted.task, inherited, submitted.key) : submitted;
+		this.lines.add(entry, place);
+		if (entry.key != null) {
+			withdrawOwner(entry.key);
+			entry.key.queued = entry;
 		}
-		KeyState<T> keyState = this.keyStates.get(key);
-		if (keyState == null) {
-			this.keyStates.put(key, new KeyState<>(task, queue));
-			return true;
-		}
-		// A retried task still owns its key. It waits only until its last call, and those
-		// of its companions, have returned.
-		if (keyState.task == task && keyState.slots == 0) {
-			keyState.lastQueue = queue;
-			return true;
-		}
-		Companion<T> companion = keyState.companion(task);
-		if (keyState.task == task) {
+	}
+
+	private void await(KeyState<T> key, TaskQueue<T> queue, T task) {
+		Companion<T> companion = key.companion(task);
+		if (key.owner == task) {
 			// An operator may submit it a second time.
-			endWaitForRetry(keyState.queue, task);
-			keyState.queue = queue;
+			endWaitForRetry(key, key.retryQueue, task);
+			key.retryQueue = queue;
 		}
 		else if (companion != null) {
 			companion.queue = queue;
 		}
 		else if (this.order.mayOvertake(task)) {
-			keyState.overtakers(this.order).add(new Follower<>(queue, task));
+			if (key.overtakers == null) {
+				key.overtakers = new PriorityQueue<>(
+						Comparator.comparingLong((each) -> this.order.positionOf(each.task)));
+			}
+			key.overtakers.add(new Entry<>(task, queue, key));
 		}
 		else {
-			keyState.followers().add(new Follower<>(queue, task));
+			key.add(new Entry<>(task, queue, key));
 		}
 		countWaiting(queue);
-		if (keyState.overtakers != null) {
-			queueNext(keyState);
+		if (key.overtakers != null) {
+			queueNext(key);
 		}
-		return false;
 	}
 
 	private void countWaiting(TaskQueue<T> queue) {
@@ -178,171 +188,169 @@ final class KeyOrdering<T> {
 	 * Lets the next task of a key join the batch of the given task: a companion that must
 	 * run again, or else a follower. This is possible only if all tasks before it have a
 	 * slot and do not run yet.
-	 * @param task a task that has a slot and does not run yet
+	 * @param member a task that has a slot and does not run yet
 	 * @return the task that joined, or null if none may
 	 */
-	@Nullable Follower<T> join(T task, Predicate<T> mayStart) {
-		KeyState<T> keyState = stateOf(task);
-		if (keyState == null || keyState.slots - keyState.companionSlots != 1 || peek(keyState.overtakers) != null
-				|| isSupersedable(task)) {
+	@Nullable Entry<T> join(Entry<T> member, Predicate<T> mayStart) {
+		KeyState<T> key = member.key;
+		if (key == null || key.slots - key.companionSlots != 1 || firstOvertaker(key) != null
+				|| isSupersedable(member.task)) {
 			return null;
 		}
-		Companion<T> companion = firstWithoutSlot(keyState);
+		Companion<T> companion = firstWithoutSlot(key);
 		if (companion != null) {
 			TaskQueue<T> queue = companion.queue;
 			if (queue == null || !queue.regular || !queue.isServed() || !mayStart.test(companion.task)) {
 				return null;
 			}
 			companion.queue = null;
-			return endWaitForRetry(queue, companion.task);
+			return endWaitForRetry(key, queue, companion.task);
 		}
-		Follower<T> next = peek(keyState.followers);
-		if (next == null || !next.queue().regular || next.queue().paused || !mayStart.test(next.task())) {
+		Entry<T> next = firstFollower(key);
+		if (next == null || !next.queue.regular || next.queue.paused || !mayStart.test(next.task)) {
 			return null;
 		}
-		poll(keyState.followers);
-		keyState.companions().add(new Companion<>(next.task()));
+		remove(key, next);
+		key.companions().add(new Companion<>(next.task));
 		return next;
 	}
 
-	/**
-	 * The first unfinished companion without a slot. Forgets the finished ones before it.
-	 */
-	private @Nullable Companion<T> firstWithoutSlot(KeyState<T> keyState) {
-		if (keyState.companions == null || keyState.companions.size() == keyState.companionSlots) {
+	/** The first unfinished companion without a slot. Forgets the finished ones before it. */
+	private @Nullable Companion<T> firstWithoutSlot(KeyState<T> key) {
+		if (key.companions == null || key.companions.size() == key.companionSlots) {
 			return null;
 		}
-		for (Iterator<Companion<T>> all = keyState.companions.iterator(); all.hasNext();) {
+		for (Iterator<Companion<T>> all = key.companions.iterator(); all.hasNext();) {
 			Companion<T> companion = all.next();
 			if (!companion.hasSlot) {
 				if (!this.order.isFinished(companion.task)) {
 					return companion;
 				}
 				all.remove();
-				endWaitForRetry(companion.queue, companion.task);
+				endWaitForRetry(key, companion.queue, companion.task);
 			}
 		}
 		return null;
 	}
 
-	/** A task got a slot. */
-	void taken(T task) {
-		KeyState<T> keyState = stateOf(task);
-		if (keyState != null) {
-			keyState.countSlot(task, 1);
+	/** The slot of a task no longer holds its key. A further call has no effect. */
+	void freed(Entry<T> entry) {
+		KeyState<T> key = entry.key;
+		if (key != null) {
+			entry.key = null;
+			key.countSlot(entry.task, -1);
+			queueNext(key);
 		}
 	}
 
-	/** A task released its slot. */
-	void freed(T task) {
-		KeyState<T> keyState = stateOf(task);
-		if (keyState != null) {
-			keyState.countSlot(task, -1);
-			queueNext(keyState);
-		}
+	/** Makes the first follower the owner, because it gets the slot of a finished task. */
+	void passOn(Entry<T> finished, Entry<T> follower) {
+		KeyState<T> key = Objects.requireNonNull(finished.key);
+		finished.key = null;
+		key.countSlot(finished.task, -1);
+		remove(key, follower);
+		key.owner = follower.task;
+		this.gate.queued(follower.task);
 	}
 
 	/** Passes the key on if the task is its owner and is finished. */
 	void ended(T task) {
-		KeyState<T> keyState = stateOf(task);
+		KeyState<T> key = keyOf(task);
 		// Companions wait for the owner, not the other way round.
-		if (keyState != null && keyState.task == task) {
-			queueNext(keyState);
+		if (key != null && key.owner == task) {
+			queueNext(key);
 		}
-		else if (isSupersedable(task) && this.order.isFinished(task)) {
-			forgetFollower(task);
-		}
-	}
-
-	/** Superseded tasks end from the newest on, so the search is short. */
-	private void forgetFollower(T task) {
-		Iterator<Follower<T>> newestFirst = followersOf(task).descendingIterator();
-		while (newestFirst.hasNext()) {
-			Follower<T> follower = newestFirst.next();
-			if (follower.task() == task) {
-				newestFirst.remove();
-				uncountWaiting(follower.queue());
-				return;
+		else if (key != null && isSupersedable(task) && this.order.isFinished(task)) {
+			// Superseded tasks end from the newest on, so the search is short.
+			Entry<T> follower = key.last;
+			while (follower != null && follower.task != task) {
+				follower = follower.previous;
+			}
+			if (follower != null) {
+				remove(key, follower);
 			}
 		}
 	}
 
 	/** Queues the task of a key that may run now, unless it is queued already. */
-	private void queueNext(KeyState<T> keyState) {
-		Follower<T> next = passKeyOn(keyState);
-		Follower<T> overtaker = (keyState.slots == 0) ? peek(keyState.overtakers) : null;
-		if (overtaker != null && this.order.positionOf(overtaker.task()) < this.order.positionOf(keyState.task)) {
-			makeOwnerCompanion(keyState, (next != null) ? next.queue() : withdrawOwner(keyState));
-			next = poll(keyState.overtakers);
-			keyState.task = overtaker.task();
+	private void queueNext(KeyState<T> key) {
+		if (key.slots > 0) {
+			return;
+		}
+		boolean isFinished = this.order.isFinished(key.owner);
+		if (isFinished && (this.superseding == null || !key.isPlain() || firstFollower(key) == null)) {
+			withdrawOwner(key);
+		}
+		Entry<T> next = passKeyOn(key, isFinished);
+		Entry<T> overtaker = firstOvertaker(key);
+		if (overtaker != null && this.order.positionOf(overtaker.task) < this.order.positionOf(key.owner)) {
+			makeOwnerCompanion(key, (next != null) ? next.queue : withdrawOwner(key));
+			next = pollOvertaker(key);
+			key.owner = overtaker.task;
 		}
 		if (next != null) {
-			keyState.lastQueue = next.queue();
-			this.waitingTasks.add(next.queue(), next.task());
+			// If a superseded task is still in its line, its successor takes its place.
+			queue(next, key.queued);
 		}
 	}
 
 	/**
-	 * Takes the owner out of its task queue, and returns that queue. Returns null if the
-	 * owner waits elsewhere, for example for its retry.
+	 * Takes the owner out of its line, and returns its task queue. Returns null if the owner
+	 * waits elsewhere, for example for its retry.
 	 */
-	private @Nullable TaskQueue<T> withdrawOwner(KeyState<T> keyState) {
-		AtomicBoolean isFound = new AtomicBoolean();
-		this.waitingTasks.drop(keyState.lastQueue, (task) -> task == keyState.task && !isFound.getAndSet(true));
-		return isFound.get() ? keyState.lastQueue : null;
+	private @Nullable TaskQueue<T> withdrawOwner(KeyState<T> key) {
+		Entry<T> queued = key.queued;
+		key.queued = null;
+		if (queued == null || queued.part() == null) {
+			return null;
+		}
+		this.lines.remove(queued);
+		return queued.queue;
 	}
 
-	private void makeOwnerCompanion(KeyState<T> keyState, @Nullable TaskQueue<T> submittedTo) {
-		Companion<T> former = new Companion<>(keyState.task);
+	private void makeOwnerCompanion(KeyState<T> key, @Nullable TaskQueue<T> submittedTo) {
+		Companion<T> former = new Companion<>(key.owner);
 		former.queue = submittedTo;
 		if (submittedTo != null) {
 			countWaiting(submittedTo);
 		}
-		keyState.companions().addFirst(former);
+		key.companions().addFirst(former);
 	}
 
 	/**
-	 * The state of a task's key, or null unless the task is the owner or a companion.
-	 */
-	private @Nullable KeyState<T> stateOf(T task) {
-		Object key = this.order.keyOf(task);
-		KeyState<T> keyState = (key != null) ? this.keyStates.get(key) : null;
-		return (keyState != null && (keyState.task == task || keyState.companion(task) != null)) ? keyState : null;
-	}
-
-	/**
-	 * Passes the key on if its owner is finished: to the next unfinished companion, or
-	 * else to the next follower or overtaker. Tasks of closed queues are skipped.
+	 * Passes a key without slots on if its owner is finished: to the next unfinished
+	 * companion, or else to the next follower or overtaker. Tasks of closed queues are
+	 * skipped.
 	 * @return the task to queue now, which may be the owner for its retry; or null
 	 */
-	private @Nullable Follower<T> passKeyOn(KeyState<T> keyState) {
-		boolean isFinished = this.order.isFinished(keyState.task);
-		// Nothing starts until all slots are free. An unfinished owner is queued only if
-		// it was submitted again.
-		if (keyState.slots > 0 || (!isFinished && keyState.queue == null)) {
-			return null;
-		}
-		Companion<T> companion = isFinished ? keyState.nextCompanion() : null;
-		while (companion != null && isFinished) {
-			endWaitForRetry(keyState.queue, keyState.task);
-			keyState.task = companion.task;
-			keyState.queue = companion.queue;
+	private @Nullable Entry<T> passKeyOn(KeyState<T> key, boolean isOwnerFinished) {
+		boolean isFinished = isOwnerFinished;
+		Companion<T> companion = isFinished ? key.nextCompanion() : null;
+		while (companion != null) {
+			endWaitForRetry(key, key.retryQueue, key.owner);
+			key.owner = companion.task;
+			key.retryQueue = companion.queue;
 			isFinished = this.order.isFinished(companion.task);
-			companion = isFinished ? keyState.nextCompanion() : null;
+			companion = isFinished ? key.nextCompanion() : null;
 		}
-		TaskQueue<T> queue = keyState.queue;
-		keyState.queue = null;
-		Follower<T> retry = endWaitForRetry(queue, keyState.task);
+		// An unfinished owner is queued only if it was submitted again.
+		Entry<T> retry = endWaitForRetry(key, key.retryQueue, key.owner);
+		key.retryQueue = null;
 		if (!isFinished) {
 			return retry;
 		}
-		Follower<T> next = poll(keyState.followers);
-		next = (next != null) ? next : poll(keyState.overtakers);
+		Entry<T> next = firstFollower(key);
+		if (next != null) {
+			remove(key, next);
+		}
+		else {
+			next = pollOvertaker(key);
+		}
 		if (next == null) {
-			this.keyStates.remove(this.order.keyOf(keyState.task));
+			this.keys.remove(key.key);
 			return null;
 		}
-		keyState.task = next.task();
+		key.owner = next.task;
 		return next;
 	}
 
@@ -350,68 +358,82 @@ final class KeyOrdering<T> {
 	 * Ends the wait of a task that must run again. Returns null if it did not wait or its
 	 * queue is closed.
 	 */
-	private @Nullable Follower<T> endWaitForRetry(@Nullable TaskQueue<T> queue, T task) {
+	private @Nullable Entry<T> endWaitForRetry(KeyState<T> key, @Nullable TaskQueue<T> queue, T task) {
 		if (queue == null) {
 			return null;
 		}
 		uncountWaiting(queue);
-		return queue.closed ? null : new Follower<>(queue, task);
+		return queue.closed ? null : new Entry<>(task, queue, key);
 	}
 
-	/** The first task whose queue is not closed, or null. Forgets those before it. */
-	private @Nullable Follower<T> peek(@Nullable Queue<Follower<T>> tasks) {
-		while (tasks != null && !tasks.isEmpty() && tasks.element().queue().closed) {
-			tasks.remove();
+	/** The first follower whose queue is not closed, or null. Forgets those before it. */
+	private @Nullable Entry<T> firstFollower(KeyState<T> key) {
+		while (key.first != null && key.first.queue.closed) {
+			key.remove(key.first);
 		}
-		return (tasks != null) ? tasks.peek() : null;
+		return key.first;
 	}
 
-	/** Takes the task that {@link #peek} finds. */
-	private @Nullable Follower<T> poll(@Nullable Queue<Follower<T>> tasks) {
-		Follower<T> next = peek(tasks);
-		if (tasks != null && next != null) {
-			uncountWaiting(tasks.remove().queue());
+	private void remove(KeyState<T> key, Entry<T> follower) {
+		key.remove(follower);
+		uncountWaiting(follower.queue);
+	}
+
+	/** The first overtaker whose queue is not closed, or null. Forgets those before it. */
+	private @Nullable Entry<T> firstOvertaker(KeyState<T> key) {
+		Queue<Entry<T>> overtakers = key.overtakers;
+		while (overtakers != null && !overtakers.isEmpty() && overtakers.element().queue.closed) {
+			overtakers.remove();
+		}
+		return (overtakers != null) ? overtakers.peek() : null;
+	}
+
+	private @Nullable Entry<T> pollOvertaker(KeyState<T> key) {
+		Entry<T> next = firstOvertaker(key);
+		if (next != null) {
+			uncountWaiting(Objects.requireNonNull(key.overtakers).remove().queue);
 		}
 		return next;
 	}
 
 	/**
-	 * Removes the newest tasks of a key, as long as they are followers and can be
-	 * claimed. It stops at a finished follower, so that no finished task lies between
-	 * them. Other followers among them are removed, too, if they can be claimed.
+	 * Removes the newest tasks of a key, as long as they are followers and can be claimed.
+	 * It stops at a finished follower, so that no finished task lies between them. Other
+	 * followers among them are removed, too, if they can be claimed.
 	 * @param tasks tasks of one key, in order of arrival
 	 * @return the number of tasks that were removed from the end of that list
 	 */
 	int withdrawFollowers(List<T> tasks, Predicate<T> claim) {
 		int left = tasks.size();
-		Iterator<Follower<T>> newestFirst = followersOf(tasks.get(left - 1)).descendingIterator();
-		while (left > 0 && newestFirst.hasNext()) {
-			Follower<T> follower = newestFirst.next();
-			boolean isNext = follower.task() == tasks.get(left - 1);
-			if (claim.test(follower.task())) {
-				newestFirst.remove();
-				uncountWaiting(follower.queue());
+		KeyState<T> key = keyOf(tasks.getLast());
+		Entry<T> follower = (key != null) ? key.last : null;
+		while (key != null && follower != null && left > 0) {
+			Entry<T> earlier = follower.previous;
+			boolean isNext = follower.task == tasks.get(left - 1);
+			if (claim.test(follower.task)) {
+				remove(key, follower);
 				left -= isNext ? 1 : 0;
 			}
-			else if (isNext || this.order.wouldRepeat(follower.task())) {
+			else if (isNext || this.order.wouldRepeat(follower.task)) {
 				break;
 			}
+			follower = earlier;
 		}
 		return tasks.size() - left;
 	}
 
 	/**
-	 * Whether a task with this one's key has finished before its turn, or may be
-	 * superseded at any time.
+	 * Whether a task with this one's key has finished before its turn, or may be superseded
+	 * at any time.
 	 */
 	boolean hasFinishedFollower(T task) {
+		KeyState<T> key = keyOf(task);
 		return isSupersedable(task)
-				|| followersOf(task).stream().anyMatch((follower) -> this.order.wouldRepeat(follower.task()));
+				|| (key != null && key.toList().stream().anyMatch((follower) -> this.order.wouldRepeat(follower.task)));
 	}
 
-	private ArrayDeque<Follower<T>> followersOf(T task) {
-		KeyState<T> keyState = this.keyStates.get(this.order.keyOf(task));
-		return (keyState != null && keyState.followers != null) ? keyState.followers : new ArrayDeque<>(0);
+	private @Nullable KeyState<T> keyOf(T task) {
+		return this.keys.get(this.order.keyOf(task));
 	}
 
 	/** Removes the tasks of a closed queue from the count. */
@@ -422,131 +444,25 @@ final class KeyOrdering<T> {
 
 	/** Number of keys with an unfinished task. */
 	int keys() {
-		return this.keyStates.size();
+		return this.keys.size();
 	}
 
 	/** Whether another task owns the key of a task. */
 	boolean isFollower(T task) {
-		Object key = this.order.keyOf(task);
-		KeyState<T> keyState = (key != null) ? this.keyStates.get(key) : null;
-		return keyState != null && keyState.task != task;
+		return obstacle(task) == Obstacle.KEY;
 	}
 
-	/** Whether a task must run again, and waits until the slots of its key are free. */
-	boolean awaitsLastCall(T task) {
-		KeyState<T> keyState = stateOf(task);
-		return keyState != null && keyState.task == task && keyState.queue != null;
+	/** Whether a task waits for its key, or for the slots of its key to be free; or null. */
+	@Nullable Obstacle obstacle(T task) {
+		KeyState<T> key = keyOf(task);
+		if (key == null) {
+			return null;
+		}
+		return (key.owner != task) ? Obstacle.KEY : (key.retryQueue != null) ? Obstacle.CALL : null;
 	}
 
 	int waiting() {
 		return this.waiting;
-	}
-
-	/**
-	 * A task that waits for its key.
-	 *
-	 * @param queue where the task goes when it may run
-	 */
-	record Follower<T>(TaskQueue<T> queue, T task) {
-
-	}
-
-	/** A task that joined the owner of its key. */
-	private static final class Companion<T> {
-
-		private final T task;
-
-		/** Queue for its next run, while it waits for the tasks before it. */
-		private @Nullable TaskQueue<T> queue;
-
-		private boolean hasSlot;
-
-		Companion(T task) {
-			this.task = task;
-		}
-
-	}
-
-	/** State of one key. */
-	private static final class KeyState<T> {
-
-		/** The task that owns the key. */
-		private T task;
-
-		/**
-		 * Queue for the owner's next run, while it or its companions still have slots.
-		 */
-		private @Nullable TaskQueue<T> queue;
-
-		/** Number of occupied slots. */
-		private int slots;
-
-		/** Slots occupied by companions. */
-		private int companionSlots;
-
-		/** Companions in order of arrival. */
-		private @Nullable ArrayDeque<Companion<T>> companions;
-
-		private @Nullable ArrayDeque<Follower<T>> followers;
-
-		/** The overtakers, the earliest position first. */
-		private @Nullable Queue<Follower<T>> overtakers;
-
-		/** The task queue that the owner has entered last. */
-		private TaskQueue<T> lastQueue;
-
-		KeyState(T task, TaskQueue<T> queue) {
-			this.task = task;
-			this.lastQueue = queue;
-		}
-
-		Queue<Follower<T>> overtakers(TaskOrder<T> order) {
-			if (this.overtakers == null) {
-				this.overtakers = new PriorityQueue<>(
-						Comparator.comparingLong((each) -> order.positionOf(each.task())));
-			}
-			return this.overtakers;
-		}
-
-		/** The owner or a companion has got a slot (1), or has released it (-1). */
-		void countSlot(T member, int change) {
-			this.slots += change;
-			Companion<T> companion = (this.task != member) ? companion(member) : null;
-			if (companion != null) {
-				companion.hasSlot = change > 0;
-				this.companionSlots += change;
-			}
-		}
-
-		ArrayDeque<Companion<T>> companions() {
-			if (this.companions == null) {
-				this.companions = new ArrayDeque<>();
-			}
-			return this.companions;
-		}
-
-		@Nullable Companion<T> nextCompanion() {
-			return (this.companions != null) ? this.companions.poll() : null;
-		}
-
-		@Nullable Companion<T> companion(T task) {
-			if (this.companions != null) {
-				for (Companion<T> companion : this.companions) {
-					if (companion.task == task) {
-						return companion;
-					}
-				}
-			}
-			return null;
-		}
-
-		ArrayDeque<Follower<T>> followers() {
-			if (this.followers == null) {
-				this.followers = new ArrayDeque<>(2);
-			}
-			return this.followers;
-		}
-
 	}
 
 }

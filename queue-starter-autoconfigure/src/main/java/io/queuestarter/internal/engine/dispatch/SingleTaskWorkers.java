@@ -4,8 +4,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The loop that the worker threads of a {@link Dispatcher} run if there are no batches. A
- * worker takes one {@link Run} after the other, and ends when it can take no further
- * task. All workers share this object.
+ * worker takes one task after the other, and ends when it can take no further one. All
+ * workers share this object.
  */
 final class SingleTaskWorkers<T> implements Runnable {
 
@@ -22,78 +22,51 @@ final class SingleTaskWorkers<T> implements Runnable {
 	@Override
 	public void run() {
 		try (CallGate.Worker worker = this.dispatcher.workers.enter()) {
-			Run<T> run = next(null, false);
-			while (run != null) {
-				run = next(run, runTasks(run, worker));
+			Slots.Slot<T> slot = next(Run.Caller.NEW_WORKER, null);
+			while (slot != null) {
+				boolean isFinished = runTask(slot);
+				worker.callReturned();
+				slot = next(Run.Caller.WORKER, isFinished ? slot : null);
 			}
 		}
 	}
 
-	/**
-	 * Runs tasks until none is left, or one does not succeed at once. Returns false if
-	 * that one continues asynchronously and keeps the slot.
-	 */
-	private boolean runTasks(Run<T> run, CallGate.Worker worker) {
-		T task = this.dispatcher.slots.task(run.slot);
-		while (true) {
-			boolean isFinished = runTask(task, run.slot);
-			worker.callReturned();
-			if (!isFinished || !this.dispatcher.runs.hasSucceeded(task)) {
-				return isFinished;
-			}
-			run.succeeded++;
-			task = run.next();
-			if (task == null) {
-				return true;
-			}
-			this.dispatcher.slots.replace(run.slot, task);
-		}
-	}
-
-	/** If the task throws, the timer takes the rest of its run back. */
-	private boolean runTask(T task, int slot) {
+	private boolean runTask(Slots.Slot<T> slot) {
 		try {
-			return this.runner.run(task, slot);
+			return this.runner.run(slot.occupant().task, slot.number);
 		}
 		catch (Throwable ex) {
 			this.dispatcher.workers.callFailed();
-			this.dispatcher.release(slot);
+			this.dispatcher.release(slot.number);
 			throw ex;
 		}
 	}
 
 	/**
-	 * Ends a run, and takes the next. If few tasks are left, it calls the low-mark
-	 * listener, so that the consumer adds more.
-	 * @param ended null if the worker has just started
-	 * @return null if the worker must end
+	 * Frees a slot, and takes the next task.
+	 * @param ended null if the worker has no slot, or its task keeps the slot
+	 * @return the slot of the next task, or null if the worker must end
 	 */
-	private @Nullable Run<T> next(@Nullable Run<T> ended, boolean freesSlot) {
-		long now = this.dispatcher.runs.nanoTime();
-		Run<T> run;
-		int workersToStart;
-		boolean lowMarkReached;
-		this.dispatcher.lock.lock();
+	private Slots.@Nullable Slot<T> next(Run.Caller caller, Slots.@Nullable Slot<T> ended) {
+		Run.Step<T> step = this.dispatcher.stepOrLock(caller, ended);
+		if (step != null) {
+			return step.slot;
+		}
 		try {
-			this.dispatcher.workers.arrived(ended == null);
+			this.dispatcher.workers.arrived(caller == Run.Caller.NEW_WORKER);
 			if (ended != null) {
-				if (freesSlot) {
-					this.dispatcher.free(ended.slot);
-				}
-				this.dispatcher.runs.ended(ended, now);
+				this.dispatcher.free(ended);
 			}
-			run = this.dispatcher.mayCall() ? this.dispatcher.runs.begin(now) : null;
-			if (run != null) {
-				this.dispatcher.workers.callBegins();
+			Entry<T> entry = this.dispatcher.mayCall() ? this.dispatcher.next() : null;
+			if (entry == null) {
+				return null;
 			}
-			workersToStart = this.dispatcher.reserveWorkers();
-			lowMarkReached = run != null && this.dispatcher.waitingTasks.isAtLowMark(run.queue(), 1 + run.laterTasks());
+			this.dispatcher.workers.callBegins();
+			return this.dispatcher.take(entry);
 		}
 		finally {
-			this.dispatcher.lock.unlock();
+			this.dispatcher.unlockAndGoOn();
 		}
-		this.dispatcher.notifyAndStartWorkers(lowMarkReached, workersToStart);
-		return run;
 	}
 
 }

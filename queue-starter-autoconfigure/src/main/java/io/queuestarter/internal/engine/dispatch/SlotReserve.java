@@ -1,25 +1,25 @@
 package io.queuestarter.internal.engine.dispatch;
 
 /**
- * The slots that large tenants must leave free for small tenants. Tasks arrive in bursts,
- * so without a reserve a slow tenant would take the slots of a quick tenant between two
+ * The slots that large scopes must leave free for small scopes. Tasks arrive in bursts,
+ * so without a reserve a slow scope would take the slots of a quick scope between two
  * bursts.
  * <p>
- * With 160 slots, the reserve is a sixteenth, or 10 slots. If the largest tenant has slow
- * calls, the reserve grows with the use by small tenants: if they use 20 slots, it is 20
+ * With 160 slots, the reserve is a sixteenth, or 10 slots. If the largest scope has slow
+ * calls, the reserve grows with the use by small scopes: if they use 20 slots, it is 20
  * plus half of 10, or 25.
  *
- * @param large number of tenants that use an equal share of the slots, or want to
- * @param hasSmall whether any other tenant was recently active
- * @param usedBySmall slots that the small tenants use together, on average
- * @param isSlow whether the calls of the largest tenant are slow
+ * @param large number of scopes that use an equal share of the slots, or want to
+ * @param hasSmall whether any other scope was recently active
+ * @param usedBySmall slots that the small scopes use together, on average
+ * @param isSlow whether the calls of the largest scope are slow
  */
 record SlotReserve(int large, boolean hasSmall, double usedBySmall, boolean isSlow) {
 
 	static final SlotReserve NONE = new SlotReserve(1, false, 0, false);
 
 	/**
-	 * While a small tenant is active, at least one in this many slots is reserved,
+	 * While a small scope is active, at least one in this many slots is reserved,
 	 * rounded down.
 	 */
 	private static final int ONE_IN = 16;
@@ -29,15 +29,15 @@ record SlotReserve(int large, boolean hasSmall, double usedBySmall, boolean isSl
 	 */
 	private static final int MIN_LIMIT = 4;
 
-	/** A tenant that would reach its share by growing this much counts as large. */
+	/** A scope that would reach its share by growing this much counts as large. */
 	private static final double GROWTH = 1.1;
 
 	/**
-	 * Divides the tenants into small and large. Starting with the smallest, a tenant is
+	 * Divides the scopes into small and large. Starting with the smallest, a scope is
 	 * small if it uses clearly less than an equal share of the slots that the smaller
-	 * tenants leave. The largest always counts as large.
-	 * @param used average slots of each tenant, in ascending order
-	 * @param usedByOthers average slots of all small tenants that are not listed
+	 * scopes leave. The largest always counts as large.
+	 * @param used average slots of each scope, in ascending order
+	 * @param usedByOthers average slots of all small scopes that are not listed
 	 */
 	static SlotReserve of(double[] used, double usedByOthers, int limit, boolean isSlow) {
 		double sum = usedByOthers;
@@ -50,8 +50,8 @@ record SlotReserve(int large, boolean hasSmall, double usedBySmall, boolean isSl
 	}
 
 	/**
-	 * Whether a tenant is small. Even with a tenth more slots, it must not exceed the
-	 * largest tenant, and must stay over one slot below the equal share. Using under half
+	 * Whether a scope is small. Even with a tenth more slots, it must not exceed the
+	 * largest scope, and must stay over one slot below the equal share. Using under half
 	 * of the share is also far enough below it, which matters for shares of one or two
 	 * slots.
 	 */
@@ -59,7 +59,7 @@ record SlotReserve(int large, boolean hasSmall, double usedBySmall, boolean isSl
 		return used * GROWTH <= largest && (used * GROWTH + 1 < share || 2 * used < share);
 	}
 
-	/** Number of slots for the small tenants, used or not. */
+	/** Number of slots for the small scopes, used or not. */
 	int slots(int limit) {
 		if (this.hasSmall && !this.isSlow) {
 			return limit / ONE_IN;
@@ -72,9 +72,9 @@ record SlotReserve(int large, boolean hasSmall, double usedBySmall, boolean isSl
 	}
 
 	/**
-	 * A tenant may take a free slot if it has fewer slots than this number. There is no
-	 * bound while more slots are free than reserved. Otherwise the large tenants divide
-	 * the unreserved slots: with a limit of 160, a reserve of 10 and two large tenants,
+	 * A scope may take a free slot if it has fewer slots than this number. There is no
+	 * bound while more slots are free than reserved. Otherwise the large scopes divide
+	 * the unreserved slots: with a limit of 160, a reserve of 10 and two large scopes,
 	 * the bound is 75.
 	 */
 	int bound(int limit, int free) {

@@ -3,7 +3,7 @@ package io.queuestarter.internal.engine.dispatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Measures how many slots a tenant or lane occupies and how many tasks it starts, as
+ * Measures how many slots a scope occupies and how many tasks it starts, as
  * exponential moving averages. The duration of its calls follows from these two: 10
  * occupied slots at 50 starts a second mean 200 ms per call. <em>Not thread-safe.</em>
  */
@@ -31,7 +31,7 @@ public final class SlotUsage {
 		this.recent.add(nanos, this.inFlight, started);
 		this.usual.add(nanos, this.inFlight, started);
 		this.inFlight = occupied;
-		this.updatedNanos = nowNanos;
+		this.updatedNanos += nanos;
 	}
 
 	/** Brings the averages up to the given time, and returns this object. */
@@ -41,7 +41,7 @@ public final class SlotUsage {
 	}
 
 	/**
-	 * Adds the average slots of another tenant, so that one object can sum up the tenants
+	 * Adds the average slots of another scope, so that one object can sum up the scopes
 	 * that are no longer measured separately.
 	 */
 	void addSlots(double slots) {

@@ -1,108 +1,70 @@
 package io.queuestarter.internal.engine.dispatch;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.engine.gate.Limit;
+
 /**
- * The numbered slots of a {@link Dispatcher} and the tasks in them. A slot is available
- * if fewer than the limit are occupied, and the rate limit allows a start. The
- * dispatcher's lock guards all state; tasks can be read without it.
+ * The numbered slots of a {@link Dispatcher}, and the limit that their number sets. A
+ * slot is the right to run one task. The dispatcher's lock guards all state; tasks can be
+ * read without it.
  */
-final class Slots<T> {
+final class Slots<T> implements Limit<T> {
 
-	static final int NONE = -1;
+	/** Volatile; by number. */
+	private volatile List<Slot<T>> all = List.of();
 
-	/**
-	 * Tasks by slot; read without the lock. A longer list keeps the references, because
-	 * {@link #replace} writes them without the lock.
-	 */
-	private volatile List<AtomicReference<@Nullable T>> tasks = List.of();
+	/** The top of the stack of free slots. */
+	@Nullable Slot<T> free;
 
-	/** Queues of the tasks, by slot. */
-	@SuppressWarnings("unchecked")
-	private TaskQueue<T>[] owners = new TaskQueue[0];
+	int occupied;
 
-	/** Stack of free slots. */
-	private int[] freeSlots = {};
+	/** Volatile; number of slots that may be occupied. */
+	private volatile int limit;
 
-	/** Number of free slots. */
-	private int free;
-
-	/** Number of slots that may be occupied. */
-	private int limit;
-
-	/** Null if tasks may start at any rate. */
-	volatile @Nullable RateLimiter<T> rateLimiter;
-
-	private final BacklogShare backlogShare;
-
-	Slots(int size, BacklogShare backlogShare) {
-		this.backlogShare = backlogShare;
+	Slots(int size) {
 		this.limit = size;
 		grow(size);
 	}
 
+	@Override
+	public int grantLane() {
+		return unused();
+	}
+
 	int size() {
-		return this.tasks.size();
+		return this.all.size();
 	}
 
-	/** Adds slots until there are {@code size} in total. */
+	/** Adds slots until there are {@code size} in total. They are used last. */
 	void grow(int size) {
-		int added = size - size();
-		if (added <= 0) {
-			return;
+		Slot<T> bottom = this.free;
+		while (bottom != null && bottom.nextFree != null) {
+			bottom = bottom.nextFree;
 		}
-		List<AtomicReference<@Nullable T>> more = new ArrayList<>(this.tasks);
+		List<Slot<T>> more = new ArrayList<>(this.all);
 		while (more.size() < size) {
-			more.add(new AtomicReference<>());
+			Slot<T> added = new Slot<>(more.size());
+			more.add(added);
+			if (bottom != null) {
+				bottom.nextFree = added;
+			}
+			else {
+				this.free = added;
+			}
+			bottom = added;
 		}
-		int[] stack = new int[size];
-		Arrays.setAll(stack, (index) -> size - 1 - index);
-		System.arraycopy(this.freeSlots, 0, stack, added, this.free);
-		this.tasks = more;
-		this.owners = Arrays.copyOf(this.owners, size);
-		this.freeSlots = stack;
-		this.free += added;
-	}
-
-	int occupied() {
-		return size() - this.free;
+		this.all = more;
 	}
 
 	/** Number of free slots below the limit. */
 	int unused() {
-		return Math.max(0, this.limit - occupied());
-	}
-
-	/** Whether the rate runs out before the slots do. */
-	boolean isRateScarcer() {
-		RateLimiter<T> limiter = this.rateLimiter;
-		return available() < unused() || (limiter != null && limiter.wasInDebt());
-	}
-
-	/** Number of slots that may be occupied now. */
-	int available() {
-		int available = unused();
-		RateLimiter<T> limiter = this.rateLimiter;
-		return (limiter != null) ? Math.min(available, limiter.available()) : available;
-	}
-
-	/** See {@link RateLimiter#secondsOf}; 0 without a rate. */
-	double secondsOfRate(T task) {
-		RateLimiter<T> limiter = this.rateLimiter;
-		return (limiter != null) ? limiter.secondsOf(task) : 0;
-	}
-
-	/** Whether a batch of so many tasks need not wait for the rate. */
-	boolean hasRateFor(int count) {
-		RateLimiter<T> limiter = this.rateLimiter;
-		return limiter == null || limiter.covers(count);
+		return Math.max(0, this.limit - this.occupied);
 	}
 
 	int limit() {
@@ -113,68 +75,60 @@ final class Slots<T> {
 		this.limit = newLimit;
 	}
 
-	/**
-	 * Whether there is a rate limit, and a slot is free. A task that waits nevertheless
-	 * is assumed to wait for the rate.
-	 */
-	boolean isThrottled() {
-		return this.rateLimiter != null && occupied() < this.limit;
-	}
-
-	/** Refunds the rate limit for a task that did not start after all. Needs no lock. */
-	void refund(T task) {
-		RateLimiter<T> limiter = this.rateLimiter;
-		if (limiter != null) {
-			limiter.refund(task);
-		}
-	}
-
 	/** Puts a task into the slot that was freed last. There must be a free slot. */
-	int occupy(TaskQueue<T> queue, T task) {
-		int slot = this.freeSlots[--this.free];
-		replace(slot, task);
-		this.owners[slot] = queue;
-		queue.quota.occupied();
-		this.backlogShare.started(queue);
-		RateLimiter<T> limiter = this.rateLimiter;
-		if (limiter != null) {
-			limiter.started(task);
-		}
+	Slot<T> occupy(Entry<T> entry) {
+		Slot<T> slot = Objects.requireNonNull(this.free);
+		this.free = slot.nextFree;
+		this.occupied++;
+		slot.entry = entry;
 		return slot;
 	}
 
-	/** Puts a task into the caller's own slot. Needs no lock. */
-	void replace(int slot, T task) {
-		this.tasks.get(slot).setRelease(task);
+	void free(Slot<T> slot) {
+		slot.entry = null;
+		slot.nextFree = this.free;
+		this.free = slot;
+		this.occupied--;
 	}
 
-	/** Frees a slot and returns its task. */
-	T free(int slot) {
-		T task = this.tasks.get(slot).getAndSet(null);
-		if (task == null) {
-			throw new IllegalStateException("Slot " + slot + " is already free");
-		}
-		this.owners[slot].quota.freed();
-		this.backlogShare.ended(this.owners[slot]);
-		this.freeSlots[this.free++] = slot;
-		return task;
+	/** Needs no lock. */
+	Slot<T> get(int number) {
+		return this.all.get(number);
 	}
 
-	/** Task in an occupied slot. Needs no lock. */
-	T task(int slot) {
-		return Objects.requireNonNull(this.tasks.get(slot).get());
-	}
-
-	/**
-	 * Visits the tasks. Needs no lock. Tasks that start or end meanwhile may be missed.
-	 */
+	/** Visits the tasks. Needs no lock. Tasks that start or end meanwhile may be missed. */
 	void forEach(Consumer<? super T> visitor) {
-		for (AtomicReference<@Nullable T> slot : this.tasks) {
-			T task = slot.get();
-			if (task != null) {
-				visitor.accept(task);
+		for (Slot<T> slot : this.all) {
+			Entry<T> entry = slot.entry;
+			if (entry != null) {
+				visitor.accept(entry.task);
 			}
 		}
+	}
+
+	/** Only the thread that occupies or frees a slot writes to it. */
+	static final class Slot<T> {
+
+		final int number;
+
+		/** Volatile; null while it is free. */
+		volatile @Nullable Entry<T> entry;
+
+		/** The free slot below this one. */
+		@Nullable Slot<T> nextFree;
+
+		Slot(int number) {
+			this.number = number;
+		}
+
+		Entry<T> occupant() {
+			Entry<T> current = this.entry;
+			if (current == null) {
+				throw new IllegalStateException("Slot " + this.number + " is already free");
+			}
+			return current;
+		}
+
 	}
 
 }

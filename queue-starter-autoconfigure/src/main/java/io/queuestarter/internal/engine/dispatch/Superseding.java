@@ -31,6 +31,14 @@ public interface Superseding<T> {
 	 */
 	boolean keepsPlace(T newer);
 
+	/**
+	 * The queue in which a task waits for a slot, because it continues what it has
+	 * superseded; or {@code null} for its own.
+	 */
+	default @Nullable TaskQueue<T> inheritedQueue(T newer) {
+		return null;
+	}
+
 	/** Finishes a claimed task, and reports that to {@link TaskQueue#ended}. */
 	void end(T older);
 

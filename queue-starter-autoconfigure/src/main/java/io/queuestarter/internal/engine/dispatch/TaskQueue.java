@@ -1,13 +1,16 @@
 package io.queuestarter.internal.engine.dispatch;
 
-import java.util.ArrayDeque;
 import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Queue;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.Set;
 import java.util.function.Predicate;
 
 import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.gate.Obstacle;
+import io.queuestarter.internal.engine.gate.Scope;
 
 /**
  * Tasks of one source, usually the records of a partition, that wait for a slot. The task
@@ -17,11 +20,20 @@ public final class TaskQueue<T> {
 
 	private final Dispatcher<T> dispatcher;
 
-	/**
-	 * Empty if the dispatcher has tenants, because {@link TenantsInTurn} then holds the
-	 * tasks.
-	 */
-	final Queue<T> tasks;
+	/** Its tasks that wait for a slot, by line. */
+	final Set<LinePart<T>> parts = new LinkedHashSet<>(2);
+
+	/** The part that got the last task, unless that part has gone. */
+	@Nullable LinePart<T> lastPart;
+
+	/** Number of its tasks that wait for a slot. */
+	int size;
+
+	/** Those among them that the {@link WaitingCounts} count. */
+	int counted;
+
+	/** Those among them that an obstacle has parked. */
+	int parked;
 
 	/**
 	 * Number of waiting tasks at which the dispatcher's listener is called, so that the
@@ -30,9 +42,6 @@ public final class TaskQueue<T> {
 	final int lowMark;
 
 	final Buffer buffer;
-
-	/** Whether the queue is in the ring of queues with waiting tasks. */
-	boolean inRing;
 
 	volatile boolean closed;
 
@@ -74,7 +83,6 @@ public final class TaskQueue<T> {
 
 	TaskQueue(Dispatcher<T> dispatcher, int lowMark, boolean regular, Buffer buffer, SlotQuota quota, int rank) {
 		this.dispatcher = dispatcher;
-		this.tasks = newLine();
 		this.lowMark = lowMark;
 		this.regular = regular;
 		this.buffer = buffer;
@@ -82,9 +90,9 @@ public final class TaskQueue<T> {
 		this.rank = rank;
 	}
 
-	/** Creates a collection for tasks that wait for a slot. */
-	Queue<T> newLine() {
-		return (this.dispatcher.keyOrdering != null) ? this.dispatcher.keyOrdering.newLine() : new ArrayDeque<>(2);
+	/** Whether its tasks need only a free slot. Needs no lock. */
+	boolean isPlain() {
+		return this.regular && !this.yields && isServed();
 	}
 
 	/**
@@ -93,32 +101,7 @@ public final class TaskQueue<T> {
 	 * @param added the tasks, in the order in which they should run
 	 */
 	public void submit(Collection<? extends T> added) {
-		int workersToStart;
-		List<T> superseded = List.of();
-		this.dispatcher.lock.lock();
-		try {
-			if (this.closed || added.isEmpty()) {
-				return;
-			}
-			if (this.dispatcher.keyOrdering == null) {
-				this.dispatcher.waitingTasks.add(this, added);
-			}
-			else {
-				this.dispatcher.keyOrdering.enter(this, added);
-				superseded = this.dispatcher.keyOrdering.claimSuperseded(added);
-				this.dispatcher.signalFollowers();
-			}
-			workersToStart = this.dispatcher.reserveWorkers();
-		}
-		finally {
-			this.dispatcher.lock.unlock();
-		}
-		try {
-			this.dispatcher.workers.start(workersToStart);
-		}
-		finally {
-			this.dispatcher.endAll(superseded);
-		}
+		this.dispatcher.submit(this, added);
 	}
 
 	/** Adds one task, like {@link #submit(Collection)}. */
@@ -164,7 +147,7 @@ public final class TaskQueue<T> {
 	 * @return the number of tasks that were taken from the end of that list
 	 */
 	public int withdrawFollowers(List<T> tasks, Predicate<T> claim) {
-		return this.dispatcher.read(this.dispatcher.keyOrdering, (keys) -> keys.withdrawFollowers(tasks, claim), 0);
+		return this.dispatcher.readKeys((keys) -> keys.withdrawFollowers(tasks, claim), 0);
 	}
 
 	/**
@@ -172,36 +155,35 @@ public final class TaskQueue<T> {
 	 * or may be superseded there.
 	 */
 	public boolean hasFinishedFollower(T task) {
-		return this.dispatcher.read(this.dispatcher.keyOrdering, (keys) -> keys.hasFinishedFollower(task), false);
+		return this.dispatcher.readKeys((keys) -> keys.hasFinishedFollower(task), false);
 	}
 
 	/** Whether another task owns the key of this one, also during a pause. */
 	public boolean isFollower(T task) {
-		return this.dispatcher.read(this.dispatcher.keyOrdering, (keys) -> keys.isFollower(task), false);
+		return this.dispatcher.readKeys((keys) -> keys.isFollower(task), false);
 	}
 
 	/** The task of this queue that gets a slot next, or {@code null} if none waits. */
 	public @Nullable T first() {
-		this.dispatcher.lock.lock();
-		try {
-			return this.dispatcher.waitingTasks.first(this);
-		}
-		finally {
-			this.dispatcher.lock.unlock();
-		}
+		return this.dispatcher.read(this::firstInTurn);
 	}
 
-	/** Number of tasks that wait for a slot, or for the limit of their tenant. */
+	@Nullable T firstInTurn() {
+		return this.parts.stream()
+			.filter((part) -> this.paused || part.line.closedBy == null)
+			.min(Comparator.comparingLong((part) -> part.turn))
+			.map((part) -> part.first().task)
+			.orElse(null);
+	}
+
+	/** Number of tasks that wait for a slot, without those that an obstacle has parked. */
 	public int waiting() {
-		return this.dispatcher.locked(() -> this.dispatcher.waitingTasks.size(this));
+		return this.dispatcher.read(() -> this.paused ? this.size : this.size - this.parked);
 	}
 
-	/**
-	 * Number of waiting tasks that count towards a buffer. Tasks of tenants at their
-	 * limit do not count.
-	 */
+	/** Number of waiting tasks that count towards a buffer. Most closed lines do not. */
 	public int buffered() {
-		return this.dispatcher.locked(() -> this.dispatcher.waitingTasks.sizeBelowLimit(this));
+		return this.dispatcher.read(() -> this.paused ? this.size : this.counted);
 	}
 
 	/** Number of waiting tasks at which the consumer stops adding more. */
@@ -216,17 +198,20 @@ public final class TaskQueue<T> {
 
 	/** The first reason that keeps a submitted task from getting a slot. */
 	public Obstacle obstacle(T task) {
-		return this.dispatcher.lock.get(() -> this.paused ? Obstacle.PAUSE : this.dispatcher.obstacle(task));
+		return this.paused ? Obstacle.PAUSE : this.dispatcher.obstacle(task);
 	}
 
-	/** Why the tenant of a task is held, whatever else the task waits for; or null. */
-	public @Nullable Obstacle holdOfTenant(T task) {
-		return this.dispatcher.holdOf(task);
+	/**
+	 * Why the line of a task is closed, whatever else the task waits for; or null. Takes no
+	 * lock.
+	 */
+	public @Nullable Obstacle closedBy(T task) {
+		return this.dispatcher.closedBy(task);
 	}
 
-	/** Whether several tasks of a task's tenant wait in any one queue. */
-	public boolean hasLineOfTenant(T task) {
-		return this.dispatcher.hasLineOfTenant(task);
+	/** Whether several tasks of a scope wait in any one queue. */
+	public boolean hasSeveralOf(Scope scope) {
+		return this.dispatcher.read(() -> this.dispatcher.lines.hasSeveralInOneQueue(scope));
 	}
 
 	/**
@@ -234,13 +219,13 @@ public final class TaskQueue<T> {
 	 * @param shouldDrop selects the tasks to drop; called under the lock
 	 */
 	public void drop(Predicate<? super T> shouldDrop) {
-		this.dispatcher.change(() -> this.dispatcher.waitingTasks.drop(this, shouldDrop));
+		this.dispatcher.change(() -> this.dispatcher.lines.drop(this.parts, shouldDrop));
 	}
 
 	/** Pauses or continues the queue. Its running tasks continue. */
 	public void pause(boolean isPaused) {
 		if (isPaused != this.paused) {
-			changeAndNotify(() -> this.dispatcher.waitingTasks.pause(this, isPaused));
+			this.dispatcher.change(() -> this.dispatcher.lines.change(this, () -> this.paused = isPaused));
 		}
 	}
 
@@ -261,7 +246,7 @@ public final class TaskQueue<T> {
 	 */
 	public void yieldToOthers(boolean isYielding) {
 		if (isYielding != this.yields) {
-			this.dispatcher.change(() -> this.dispatcher.waitingTasks.yieldToOthers(this, isYielding));
+			this.dispatcher.change(() -> this.dispatcher.lines.change(this, () -> this.dispatcher.backlogShare.setYielding(this, isYielding)));
 		}
 	}
 
@@ -269,31 +254,13 @@ public final class TaskQueue<T> {
 	 * Closes the queue and drops its waiting tasks. Running tasks continue.
 	 */
 	public void close() {
-		changeAndNotify(() -> {
+		this.dispatcher.change(() -> {
 			if (this.dispatcher.keyOrdering != null) {
 				this.dispatcher.keyOrdering.closed(this);
 			}
 			this.closed = true;
-			this.dispatcher.waitingTasks.drop(this, (task) -> true);
+			this.dispatcher.lines.drop(this.parts, (task) -> true);
 		});
-	}
-
-	/**
-	 * Makes a change under the lock, and calls the listener if that brings the buffer to
-	 * its low mark. Workers may start even if tasks have left, because those may have
-	 * kept tasks of a lower priority out of the slots that are reserved for small
-	 * tenants.
-	 */
-	private void changeAndNotify(Runnable change) {
-		AtomicBoolean lowMarkReached = new AtomicBoolean();
-		int workersToStart = this.dispatcher.locked(() -> {
-			this.dispatcher.runs.takeBackAll();
-			int before = this.dispatcher.buffered();
-			change.run();
-			lowMarkReached.set(this.dispatcher.waitingTasks.hasFallenToLowMark(before));
-			return this.dispatcher.reserveWorkers();
-		});
-		this.dispatcher.notifyAndStartWorkers(lowMarkReached.get(), workersToStart);
 	}
 
 	/** Whether tasks with the same key run one after the other. */

@@ -1,7 +1,6 @@
 package io.queuestarter.internal.engine.dispatch;
 
 import java.util.concurrent.Executor;
-import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * Starts the worker threads of a {@link Dispatcher}, a few at a time. No thread may be
@@ -18,25 +17,25 @@ final class Workers {
 	 */
 	private static final int MAX_RESERVED = 8;
 
-	private final ReentrantLock lock;
+	private final Dispatcher<?> dispatcher;
 
 	private final Executor executor;
 
 	private final Runnable worker;
 
 	/** Number of reserved workers that have not tried to take a task yet. */
-	private int reserved;
+	int reserved;
 
 	/**
 	 * Number of workers that have taken a task or batch, and have not returned from it.
 	 */
-	private int calls;
+	int calls;
 
 	/** Volatile; set before the first task. */
-	private volatile CallGate gate = CallGate.OPEN;
+	volatile CallGate gate = CallGate.OPEN;
 
-	Workers(ReentrantLock lock, Executor executor, Runnable worker) {
-		this.lock = lock;
+	Workers(Dispatcher<?> dispatcher, Executor executor, Runnable worker) {
+		this.dispatcher = dispatcher;
 		this.executor = executor;
 		this.worker = worker;
 	}
@@ -48,16 +47,15 @@ final class Workers {
 	 * @return number of workers to start
 	 */
 	int reserve(int wanted, int extra) {
-		int count = this.gate.allowed(Math.min(MAX_RESERVED, wanted), this.calls - extra) - this.reserved;
-		if (count <= 0) {
-			return 0;
-		}
+		int count = missing(this.gate, wanted, this.calls - extra, this.reserved);
 		this.reserved += count;
 		return count;
 	}
 
-	void gate(CallGate newGate) {
-		this.gate = newGate;
+	/** How many workers must be started beside those that are reserved. */
+	static int missing(CallGate gate, int wanted, int calls, int reserved) {
+		int most = Math.min(MAX_RESERVED, wanted);
+		return (most > reserved) ? Math.max(0, gate.allowed(most, calls) - reserved) : 0;
 	}
 
 	/** Makes the current thread known to the gate. Called without the lock. */
@@ -96,13 +94,9 @@ final class Workers {
 
 	/** A call has thrown, which ends its worker. Called without the lock. */
 	void callFailed() {
-		this.lock.lock();
-		try {
-			this.calls--;
-		}
-		finally {
-			this.lock.unlock();
-		}
+		this.dispatcher.lock();
+		this.calls--;
+		this.dispatcher.unlock();
 	}
 
 	/** Starts reserved workers. Called without the lock. */
@@ -116,13 +110,9 @@ final class Workers {
 		}
 		finally {
 			if (started < count) {
-				this.lock.lock();
-				try {
-					this.reserved -= count - started;
-				}
-				finally {
-					this.lock.unlock();
-				}
+				this.dispatcher.lock();
+				this.reserved -= count - started;
+				this.dispatcher.unlock();
 			}
 		}
 	}

@@ -1,6 +1,6 @@
 package io.queuestarter.internal.engine.failure;
 
-import io.queuestarter.internal.engine.outage.Scope;
+import io.queuestarter.internal.engine.gate.Scope;
 
 /**
  * What the {@link FailureRule} has decided about a failed attempt.
@@ -8,7 +8,7 @@ import io.queuestarter.internal.engine.outage.Scope;
  * @param action what happens to the record
  * @param count how the attempt counts towards the record's retry limits
  * @param lowersLimit whether the limit of records in flight falls for the affected
- * {@link Scope}: the lane, tenant or circuit key
+ * {@link Scope.Kind}: the lane, tenant or circuit key
  * @param reason why, as text for the log and the operators' page
  */
 public record Decision(Action action, Count count, boolean lowersLimit, String reason) {

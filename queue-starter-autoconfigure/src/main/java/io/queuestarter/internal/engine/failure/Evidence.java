@@ -5,7 +5,7 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.dispatch.limit.TimeoutCause;
-import io.queuestarter.internal.engine.outage.Scope;
+import io.queuestarter.internal.engine.gate.Scope;
 
 /**
  * What the outcomes of all records show about the service that a failed record calls. The
@@ -19,11 +19,11 @@ import io.queuestarter.internal.engine.outage.Scope;
  * @param keys what is known about failing keys, or {@code null} unless the queue pauses
  * for them and the exception is an ordinary one
  */
-public record Evidence(State state, Scope scope, @Nullable TimeoutCause timeoutCause, Duration downFor,
+public record Evidence(State state, Scope.Kind scope, @Nullable TimeoutCause timeoutCause, Duration downFor,
 		@Nullable Keys keys) {
 
 	/** The evidence for a record that a busy service or resource has refused. */
-	public static Evidence busyFor(Scope scope) {
+	public static Evidence busyFor(Scope.Kind scope) {
 		return new Evidence(State.WELL, scope, null, Duration.ZERO, null);
 	}
 

@@ -9,7 +9,7 @@ import io.queuestarter.internal.engine.failure.AttemptFailure.Kind;
 import io.queuestarter.internal.engine.failure.Decision.Action;
 import io.queuestarter.internal.engine.failure.Decision.Count;
 import io.queuestarter.internal.engine.failure.Evidence.State;
-import io.queuestarter.internal.engine.outage.Scope;
+import io.queuestarter.internal.engine.gate.Scope;
 
 /**
  * Decides whether a failed record is retried or dead-lettered, or starts an outage pause.
@@ -56,7 +56,7 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 		}
 		// Throttling lowers the limit. So do refusals that have lasted long enough to
 		// count as an outage, which have a scope below the lane.
-		boolean lowersLimit = !isHeld(history) && (failure.isThrottled() || evidence.scope() != Scope.LANE
+		boolean lowersLimit = !isHeld(history) && (failure.isThrottled() || evidence.scope() != Scope.Kind.LANE
 				|| (evidence.timeoutCause() != null && evidence.timeoutCause() != TimeoutCause.TASK));
 		if (history.isInFailedBatch()) {
 			return new Decision(Action.RETRY, Count.NO_ATTEMPT, lowersLimit, "not counted: its whole batch has failed");

@@ -11,8 +11,7 @@ import io.queuestarter.internal.engine.outage.Circuit;
 
 /**
  * Decides whether a record that has got a slot may start. This is checked at the last
- * moment, because a pause may have begun or a circuit breaker may have opened while the
- * record was queued. <em>Thread-safe.</em>
+ * moment, because the record may have been revoked, dropped or ended while it was queued. <em>Thread-safe.</em>
  */
 @FunctionalInterface
 public interface StartCondition extends CallCondition {

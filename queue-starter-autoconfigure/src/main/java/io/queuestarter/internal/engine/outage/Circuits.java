@@ -26,6 +26,7 @@ import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.base.log.Errors;
 import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.base.log.Text;
+import io.queuestarter.internal.engine.gate.Scope;
 import io.queuestarter.internal.engine.ledger.Digests;
 
 /**
@@ -219,6 +220,38 @@ public final class Circuits {
 		}
 	}
 
+	/** The circuit of a record that was given its scope by {@link #of}. */
+	public Circuit ofScope(Scope scope) {
+		String name = scope.key();
+		if (name == null) {
+			return this.common;
+		}
+		// The key may have lost its breaker while the record waited.
+		Circuit known = this.keyed.get(name);
+		return (known != null) ? known : this.keyed.computeIfAbsent(name,
+				(same) -> create(name, this.settings.tenantHeader() != null && name.equalsIgnoreCase(scope.tenant())));
+	}
+
+	/**
+	 * The pause that decides about a scope, whether or not it is in effect; null if its key
+	 * has lost its breaker. Takes no lock.
+	 */
+	public @Nullable OutagePause pauseOf(Scope scope) {
+		Circuit circuit = (scope.key() != null) ? this.keyed.get(scope.key()) : this.common;
+		return (circuit != null) ? circuit.pauseOf(scope.tenant()) : null;
+	}
+
+	/** Whether an outage pause is in effect for a scope. Takes no lock. */
+	public boolean isPaused(Scope scope) {
+		OutagePause pause = pauseOf(scope);
+		return pause != null && pause.isPaused();
+	}
+
+	/** Whether the lane runs a dead-letter listener. */
+	public boolean readsLetters() {
+		return this.settings.readsLetters();
+	}
+
 	private Circuit keyed(String key, ConsumerRecord<byte[], byte[]> record) {
 		String name = Text.printable(key);
 		Circuit circuit = this.keyed.get(name);
@@ -265,11 +298,6 @@ public final class Circuits {
 	public boolean isPausedForAll() {
 		OutagePause pause = this.common.pauseOfAll();
 		return this.key == null && pause.isPaused() && !pause.permitsFirstAttempts() && !pause.maySpareTenants();
-	}
-
-	/** Whether any circuit or tenant is paused. */
-	public boolean isAnyPaused() {
-		return states().stream().anyMatch(CircuitState::paused);
 	}
 
 	/**

@@ -1,11 +1,11 @@
 package io.queuestarter.internal.engine.outage;
 
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
@@ -15,6 +15,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerConfig;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerConfig.SlidingWindowType;
 import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.gate.Scope;
 
 /**
  * The records that have failed since the last success, and whether they are enough for a
@@ -82,10 +84,9 @@ final class FailureRow {
 
 	/**
 	 * The tenants that have failed, with {@code true}, and those whose first trial has
-	 * begun. One more than {@link TenantPauses#MAX_TENANTS} shows that they are too many.
+	 * begun. One more than {@link TenantPauses#MAX_TENANTS} shows that they are too many. The gate reads it without a lock.
 	 */
-	@GuardedBy("this")
-	private final Map<String, Boolean> tenants = new HashMap<>();
+	private final Map<String, Boolean> tenants = new ConcurrentHashMap<>();
 
 	FailureRow(CircuitBreakerConfig config, AtomicInteger faultsOfLane, long sinceNanos) {
 		this.successStartNanos = sinceNanos;
@@ -149,16 +150,20 @@ final class FailureRow {
 	}
 
 	/** Whether a tenant may be healthy, because it has neither failed nor had a trial. */
-	synchronized boolean hasFirstTrialFor(String tenant) {
+	boolean hasFirstTrialFor(String tenant) {
 		return maySpareTenants() && !this.tenants.containsKey(tenant);
 	}
 
-	synchronized boolean tryFirstTrialOf(String tenant) {
-		return hasFirstTrialFor(tenant) && this.tenants.put(tenant, false) == null;
+	boolean tryFirstTrialOf(String tenant) {
+		return hasFirstTrialFor(tenant) && this.tenants.putIfAbsent(tenant, false) == null;
+	}
+
+	void returnFirstTrialOf(String tenant) {
+		this.tenants.remove(tenant, false);
 	}
 
 	/** Whether a tenant has had its first trial, and has not failed. */
-	synchronized boolean isOnFirstTrial(String tenant) {
+	boolean isOnFirstTrial(String tenant) {
 		return !this.tenants.getOrDefault(tenant, true);
 	}
 
@@ -206,7 +211,7 @@ final class FailureRow {
 	}
 
 	/** Whether the records have tenants, but so few that all could pause alone. */
-	synchronized boolean maySpareTenants() {
+	boolean maySpareTenants() {
 		return !this.tenants.isEmpty() && this.tenants.size() <= TenantPauses.MAX_TENANTS;
 	}
 
@@ -222,7 +227,7 @@ final class FailureRow {
 				&& !failed.containsAll(otherTenants.get());
 	}
 
-	private synchronized Set<String> tenants() {
+	private Set<String> tenants() {
 		return new HashSet<>(this.tenants.keySet());
 	}
 

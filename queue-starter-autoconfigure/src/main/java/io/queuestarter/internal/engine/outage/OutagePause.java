@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongUnaryOperator;
@@ -84,6 +85,9 @@ public final class OutagePause {
 	 * Time of the last attempt permitted during a pause, or of the start of the pause.
 	 */
 	private final AtomicLong lastTrial = new AtomicLong();
+
+	/** Whether the listener knows that the pause has outlasted its first trial. */
+	private final AtomicBoolean isLasting = new AtomicBoolean();
 
 	/** Volatile; the end of the delay that the service has asked for, or null. */
 	private volatile @Nullable Long quietUntilNanos;
@@ -193,8 +197,13 @@ public final class OutagePause {
 	}
 
 	/** Whether {@link #tryFirstTrialOf} would succeed. */
-	boolean hasFirstTrialFor(String otherTenant) {
+	public boolean hasFirstTrialFor(String otherTenant) {
 		return !isForced() && this.row.hasFirstTrialFor(otherTenant);
+	}
+
+	/** Takes back a first trial whose record does not run. */
+	public void returnFirstTrialOf(String otherTenant) {
+		this.row.returnFirstTrialOf(otherTenant);
 	}
 
 	/**
@@ -214,7 +223,8 @@ public final class OutagePause {
 
 	/** Whether a trial may start now. */
 	public boolean isTrialDue() {
-		return dueNanos() >= 0 && !isForced();
+		// Until the start of a pause is noted, the last trial is that of an earlier one.
+		return this.observed.state.paused() && dueNanos() >= 0 && !isForced();
 	}
 
 	/** For how long a trial has been due; negative until then. */
@@ -230,30 +240,25 @@ public final class OutagePause {
 		return dueNanos() >= TRIAL_INTERVAL_NANOS;
 	}
 
-	/**
-	 * Requests permission for one attempt.
-	 * @return {@code false} if the record must wait
-	 */
-	public boolean tryAcquire() {
-		if (!followBreaker()) {
-			return true;
-		}
-		long last = this.lastTrial.get();
-		if (!isTrialDue()) {
-			return false;
-		}
+	/** Uses up the trial that is due. Takes no lock. */
+	public void trialStarted() {
 		long now = this.time.nanoTime();
-		long next = now - Math.min(TRIAL_SLACK_NANOS, now - last - TRIAL_INTERVAL_NANOS);
-		if (!this.lastTrial.compareAndSet(last, next)) {
-			return false;
-		}
+		long late = now - this.lastTrial.get() - TRIAL_INTERVAL_NANOS;
+		this.lastTrial.set(now - Math.clamp(late, 0, TRIAL_SLACK_NANOS));
 		this.lastUsed = now;
-		long since = this.observed.sinceNanos;
-		// Only the first trial after two seconds of the pause calls the listener.
-		if (last - since < LASTING_NANOS && next - since >= LASTING_NANOS) {
+	}
+
+	/** Calls the listener at the first trial after two seconds of the pause. */
+	public void noteLasting() {
+		if (followBreaker() && this.lastTrial.get() - this.observed.sinceNanos >= LASTING_NANOS
+				&& !this.isLasting.getAndSet(true)) {
 			this.context.onChange().accept(true);
 		}
-		return true;
+	}
+
+	/** When the current pause began, or the last one ended. */
+	public long lastChangeNanos() {
+		return this.observed.sinceNanos;
 	}
 
 	/**
@@ -463,6 +468,7 @@ public final class OutagePause {
 				return;
 			}
 			this.lastTrial.set(now);
+			this.isLasting.set(false);
 			this.successes.windowChanged();
 			this.withoutSuccess.reset();
 			this.observed = before.next(next, now, this.widerClock.applyAsLong(now));

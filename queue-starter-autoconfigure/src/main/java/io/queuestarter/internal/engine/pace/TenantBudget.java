@@ -1,6 +1,8 @@
 package io.queuestarter.internal.engine.pace;
 
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 
 import org.jspecify.annotations.Nullable;
@@ -46,6 +48,9 @@ final class TenantBudget {
 
 	private final AtomicReference<Balance> balance;
 
+	/** The lanes that were granted a start, and have not used it. */
+	private final Set<Object> promised = ConcurrentHashMap.newKeySet(1);
+
 	TenantBudget(String tenant, long nowNanos) {
 		this.tenant = tenant;
 		this.key = TenantLoans.keyOf(tenant);
@@ -57,10 +62,22 @@ final class TenantBudget {
 		return balance().at(nowNanos) >= 1;
 	}
 
-	/** Deducts starts; a negative number gives them back. */
-	void spend(int starts, long nowNanos) {
+	/**
+	 * Whether a lane may start a record. Lanes see a new token at the same refill, and each
+	 * that has seen it keeps its start. Otherwise the quickest lane would take all tokens.
+	 */
+	boolean promiseTokenTo(Object lane) {
+		if (balance().tokens() >= 1) {
+			this.promised.add(lane);
+		}
+		return this.promised.contains(lane);
+	}
+
+	/** Deducts the starts of a lane; a negative number gives them back. */
+	void spend(int starts, Object lane, long nowNanos) {
 		this.balance.updateAndGet((before) -> new Balance(before.at(nowNanos) - starts,
 				Math.max(before.nanos(), nowNanos), before.perSecond(), before.starts() + starts));
+		this.promised.remove(lane);
 	}
 
 	/** Sets the tokens per second. It also applies to the time since the last change. */

@@ -13,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
+import io.queuestarter.internal.engine.gate.Scope;
 import io.queuestarter.internal.engine.ledger.Digests;
 
 /**
@@ -61,7 +62,7 @@ public final class TenantDelays {
 
 	/** Holds a tenant whose service has asked for a delay. A longer hold stays. */
 	public void holdFor(String tenant, Duration delay) {
-		Runnable recheck = () -> this.dispatcher.recheckTenant(tenant);
+		Runnable recheck = () -> this.dispatcher.recheck(Scope.ofTenant(tenant));
 		if (hold(this.own, tenant, delay.toNanos(), 0, recheck)) {
 			recheck.run();
 		}
@@ -85,7 +86,7 @@ public final class TenantDelays {
 	 * @param age time since that report
 	 */
 	public void follow(Map<String, Long> report, Duration age) {
-		Runnable recheck = () -> this.dispatcher.recheckTenants().run();
+		Runnable recheck = () -> this.dispatcher.recheck(Scope.LANE);
 		boolean hasChanged = false;
 		for (Map.Entry<String, Long> delay : report.entrySet()) {
 			long nanos = TimeUnit.MILLISECONDS.toNanos(delay.getValue()) - age.toNanos();

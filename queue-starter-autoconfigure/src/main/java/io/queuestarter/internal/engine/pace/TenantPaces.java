@@ -10,16 +10,18 @@ import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
-import io.queuestarter.internal.engine.dispatch.Obstacle;
-import io.queuestarter.internal.engine.dispatch.TenantGate;
+import io.queuestarter.internal.engine.gate.Grant;
+import io.queuestarter.internal.engine.gate.Limit;
+import io.queuestarter.internal.engine.gate.Line;
+import io.queuestarter.internal.engine.gate.Obstacle;
 import io.queuestarter.internal.engine.ledger.Digests;
 
 /**
- * Holds the tenants of one lane in its dispatcher: for the {@link TenantRates} of the
+ * The limit that holds the tenants of one lane: for the {@link TenantRates} of the
  * queue, and for their {@link TenantDelays}. Held records stay queued, so they take
  * neither a slot nor an attempt. <em>Thread-safe.</em>
  */
-public final class TenantPaces implements TenantGate<Delivery> {
+public final class TenantPaces implements Limit<Delivery> {
 
 	private final String header;
 
@@ -37,13 +39,12 @@ public final class TenantPaces implements TenantGate<Delivery> {
 	}
 
 	/**
-	 * Lets a dispatcher without tasks follow the paces of its tenants.
+	 * Creates the limit of a lane, which the caller must add to its gate.
 	 * @param header the header that names them
 	 */
 	public static TenantPaces of(Dispatcher<Delivery> dispatcher, String header, TenantRates rates,
 			ScheduledExecutorService timer, TimeSource time) {
 		TenantPaces paces = new TenantPaces(header, rates, new TenantDelays(dispatcher, timer, time), time);
-		dispatcher.gateTenants(paces);
 		rates.add(dispatcher);
 		return paces;
 	}
@@ -59,7 +60,7 @@ public final class TenantPaces implements TenantGate<Delivery> {
 		String tenant = Digests.ifLong(name);
 		TenantBudget budget = this.rates.find(tenant);
 		return new TenantPace(this.rates.rateOf(tenant, budget),
-				this.rates.holdOf(tenant, budget, this.delays.holds(tenant), this.time.nanoTime()));
+				this.rates.holdOf(tenant, budget, this.delays.holds(tenant), (known) -> known.hasToken(this.time.nanoTime())));
 	}
 
 	/** Whether no tenant has a rate, a pause or a delay. */
@@ -72,22 +73,21 @@ public final class TenantPaces implements TenantGate<Delivery> {
 	}
 
 	@Override
-	public @Nullable Obstacle obstacleOf(Delivery delivery) {
+	public @Nullable Grant grant(Line line) {
 		if (areAllFree()) {
 			return null;
 		}
-		long now = this.time.nanoTime();
-		TenantHold hold = this.rates.holdOf(delivery.tenant(), budgetOf(delivery, now),
-				this.delays.holds(delivery.tenant()), now);
-		if (hold == null) {
-			return null;
-		}
+		String tenant = line.scope().name();
+		TenantBudget budget = this.rates.activate(tenant, this.time.nanoTime());
+		TenantHold hold = this.rates.holdOf(tenant, budget, this.delays.holds(tenant),
+				(known) -> known.promiseTokenTo(this));
 		return switch (hold) {
-			case PAUSE, ZERO_RATE -> Obstacle.TENANT_PAUSE;
+			case null -> (this.rates.rateOf(tenant, budget) != null) ? new Grant(1, Obstacle.SCOPE_RATE) : null;
+			case PAUSE, ZERO_RATE -> new Grant(0, Obstacle.SCOPE_PAUSE);
 			// The answer comes within seconds, like a slot of the tenant.
-			case UNKNOWN_RATE -> Obstacle.TENANT;
-			case BUSY -> Obstacle.TENANT_DELAY;
-			case RATE -> Obstacle.TENANT_RATE;
+			case UNKNOWN_RATE -> new Grant(0, Obstacle.SCOPE_SLOTS);
+			case BUSY -> new Grant(0, Obstacle.SCOPE_DELAY);
+			case RATE -> new Grant(0, Obstacle.SCOPE_RATE);
 		};
 	}
 
@@ -105,10 +105,13 @@ public final class TenantPaces implements TenantGate<Delivery> {
 		if (delivery.hasFailed()) {
 			delivery.failedAttempts().queued(this.time.nanoTime());
 		}
+		if (!this.rates.areAllFree()) {
+			budgetOf(delivery, this.time.nanoTime());
+		}
 	}
 
 	@Override
-	public void started(Delivery delivery, boolean wasHeld) {
+	public void started(Line line, Delivery delivery, boolean wasHeld) {
 		if (wasHeld) {
 			delivery.noteHold();
 		}
@@ -127,7 +130,7 @@ public final class TenantPaces implements TenantGate<Delivery> {
 		long now = this.time.nanoTime();
 		TenantBudget budget = budgetOf(delivery, now);
 		if (budget != null && this.rates.rateOf(delivery.tenant(), budget) != null) {
-			budget.spend(starts, now);
+			budget.spend(starts, this, now);
 		}
 	}
 

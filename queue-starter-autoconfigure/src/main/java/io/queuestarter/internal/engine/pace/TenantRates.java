@@ -9,6 +9,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.DoubleSupplier;
+import java.util.function.Predicate;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.QueueTenantRate;
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
+import io.queuestarter.internal.engine.gate.Scope;
 import io.queuestarter.internal.engine.ledger.Digests;
 import io.queuestarter.internal.engine.pace.TenantBudget.Answer;
 
@@ -166,7 +168,7 @@ public final class TenantRates {
 	 * Why a tenant is held, or null. A tenant without a name is not held for an answer,
 	 * because its records are dropped, and only a slot has them fetched again.
 	 */
-	@Nullable TenantHold holdOf(String tenant, @Nullable TenantBudget budget, boolean isBusy, long nowNanos) {
+	@Nullable TenantHold holdOf(String tenant, @Nullable TenantBudget budget, boolean isBusy, Predicate<TenantBudget> hasToken) {
 		TenantDirective directive = this.directives.get(tenant);
 		if (directive != null && directive.isPaused()) {
 			return TenantHold.PAUSE;
@@ -183,7 +185,7 @@ public final class TenantRates {
 		if (isBusy) {
 			return TenantHold.BUSY;
 		}
-		return (rate != null && budget != null && !budget.hasToken(nowNanos)) ? TenantHold.RATE : null;
+		return (rate != null && budget != null && !hasToken.test(budget)) ? TenantHold.RATE : null;
 	}
 
 	/**
@@ -205,7 +207,7 @@ public final class TenantRates {
 		refill(this.share.getAsDouble());
 		// Workers start only when all lanes have seen the tokens, so that the first lane
 		// cannot take all of them.
-		this.dispatchers.stream().map(Dispatcher::recheckTenants).toList().forEach(Runnable::run);
+		this.dispatchers.stream().map((lane) -> lane.recheckLater(Scope.LANE)).toList().forEach(Runnable::run);
 	}
 
 	private synchronized void refill(double own) {

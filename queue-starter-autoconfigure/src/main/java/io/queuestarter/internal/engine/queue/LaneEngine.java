@@ -9,7 +9,6 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,21 +31,20 @@ import io.queuestarter.internal.engine.admission.WaitTimes;
 import io.queuestarter.internal.engine.copies.KafkaCopyWriter;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
-import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.RecordAge;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.dispatch.BatchRunner;
 import io.queuestarter.internal.engine.dispatch.Batching;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
-import io.queuestarter.internal.engine.dispatch.RunRules;
+import io.queuestarter.internal.engine.dispatch.Scoping;
 import io.queuestarter.internal.engine.dispatch.TaskRunner;
-import io.queuestarter.internal.engine.dispatch.Tenancy;
 import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
 import io.queuestarter.internal.engine.handler.AttemptOpener;
 import io.queuestarter.internal.engine.handler.BatchOrder;
 import io.queuestarter.internal.engine.handler.EarlierPasses;
 import io.queuestarter.internal.engine.handler.decode.ContentDecoders;
 import io.queuestarter.internal.engine.handler.pool.PoolUser;
+import io.queuestarter.internal.engine.limit.LaneLimits;
 import io.queuestarter.internal.engine.outage.Circuits;
 import io.queuestarter.internal.engine.pace.TenantDelays;
 import io.queuestarter.internal.engine.pace.TenantDirective;
@@ -200,12 +198,8 @@ public final class LaneEngine {
 		this.cpuLimiter = runtime.cpuLimiter(settings);
 		this.dispatcher = new Dispatcher<>(settings.properties().dispatch().maxInFlight(),
 				settings.limits().records() / 2, (worker) -> startWorker(group, worker), this::run, capacityListener,
-				order, batching(), tenancy());
-		LongSupplier runClock = runtime.runClock();
-		if (runClock != null) {
-			this.dispatcher.allowRuns(
-					new RunRules<>((delivery) -> delivery.state() == DeliveryState.SETTLED, runClock, runtime.timer()));
-		}
+				order, batching(), new Scoping<>(Delivery::scope, settings.properties().sharingHeader() != null, runtime.time()::nanoTime));
+		this.dispatcher.allowRuns(Delivery::isSettled);
 		this.rates = rates;
 		this.tenantRates = tenantRates;
 		String tenantHeader = settings.properties().dispatch().tenantHeader();
@@ -218,11 +212,11 @@ public final class LaneEngine {
 		this.refill = rates.limit(this.dispatcher, this.limits);
 		this.concurrencyLimit = new ConcurrencyLimit(this.dispatcher,
 				settings.properties().dispatch().adaptive().enabled(), runtime.time().nanoTime());
-		this.parkedRecords = new ParkedRecords(runtime.timer(), this.dispatcher, time);
-		if (settings.properties().ordering() == Ordering.LATEST) {
-			this.dispatcher.supersedeBy(new NewestOfKey(this.parkedRecords, this.outcomes));
-		}
 		this.circuits = runtime.circuits(settings);
+		this.parkedRecords = new ParkedRecords(runtime.timer(), this.dispatcher, new LaneLimits(this.dispatcher, this.circuits, limitsOfTenants(), time), time);
+		if (settings.properties().ordering() == Ordering.LATEST) {
+			this.dispatcher.supersedeBy(new NewestOfKey(this.outcomes));
+		}
 		this.circuits.onChange(() -> this.concurrencyLimit.beginSlowStart(runtime.time().nanoTime()));
 		QueueSettings.Retry retry = settings.retry();
 		this.stuckHandlers = new StuckHandlers(this.dispatcher, settings.properties().dispatch().grace(),
@@ -240,8 +234,7 @@ public final class LaneEngine {
 				settings.properties().dispatch().tenantHeader() != null,
 				TenantSurplus.of(settings.properties(), this.dispatcher, this.paces, runtime.time()), maxAge,
 				RecordCosts.of(settings.properties().dispatch().rate(), time));
-		this.keyDirectives = new KeyDirectives(this.settler.interventions(), routes, this.parkedRecords,
-				copyWriter.journal(), time);
+		this.keyDirectives = new KeyDirectives(this.settler.interventions(), routes, copyWriter.journal(), time);
 		this.letterTurns = (order != null) ? new LetterTurns(order, this.parts) : null;
 		this.startCheck = new StartCheck(this.dispatcher, this.circuits, this.parkedRecords, this.stuckHandlers, order,
 				runtime.freezeDetector(), maxAge, this.keyDirectives, this.letterTurns);
@@ -252,7 +245,7 @@ public final class LaneEngine {
 		this.gate = newGate();
 		this.limiters = new LaneLimiters(this.concurrencyLimit, this.gate, this::attempts);
 		if (this.gate != null) {
-			this.dispatcher.gate(this.gate);
+			this.dispatcher.limitCalls(this.gate);
 		}
 		// A push queue may get fewer slots than its settings say, so that its requests
 		// fit into the heap.
@@ -261,20 +254,12 @@ public final class LaneEngine {
 		}
 	}
 
-	/**
-	 * How the dispatcher shares the slots between tenants, or null if no header
-	 * identifies them.
-	 */
-	private @Nullable Tenancy<Delivery> tenancy() {
+	/** Null if no header identifies tenants. */
+	private LaneLimits.@Nullable OfTenants limitsOfTenants() {
 		QueueProperties properties = this.settings.properties();
-		if (properties.sharingHeader() == null) {
-			return null;
-		}
 		// A batch mixes tenants, so its result says nothing about one of them.
-		boolean isJudged = properties.dispatch().tenantHeader() != null && properties.batch() == null;
-		return new Tenancy<>(Delivery::tenant, TenantSurplus.limitOf(properties),
-				isJudged ? (delivery) -> delivery.state() == DeliveryState.SETTLED : null,
-				this.runtime.time()::nanoTime);
+		return (properties.sharingHeader() != null) ? new LaneLimits.OfTenants(this.paces,
+				TenantSurplus.limitOf(properties), this.paces != null && properties.batch() == null) : null;
 	}
 
 	/**
@@ -365,9 +350,7 @@ public final class LaneEngine {
 		MaxAgeRule maxAge = this.parts.maxAge();
 		if (maxAge != null) {
 			maxAge.askFirst(new InboxQuestions(this.settings.id(), inbox, this.workers, this.runtime.time(),
-					(delivery) -> this.dispatcher.isPaused() || delivery.isTenantPaused()
-							|| this.parkedRecords.isPaused(delivery.source())
-							|| this.parkedRecords.isPaused(delivery.range().partition()),
+					(delivery) -> this.dispatcher.isPaused() || delivery.isTenantPaused() || this.parkedRecords.limits().partitions().covers(delivery),
 					maxAge::end));
 		}
 	}
@@ -400,7 +383,7 @@ public final class LaneEngine {
 	 */
 	public boolean hasTenants() {
 		return this.parts.hasTenants()
-				&& this.dispatcher.tenants().stream().anyMatch((tenant) -> !tenant.name().isEmpty());
+				&& this.dispatcher.shares().stream().anyMatch((tenant) -> !tenant.name().isEmpty());
 	}
 
 	/**
@@ -582,7 +565,7 @@ public final class LaneEngine {
 	/** Whether a limit measures the time without records, or recovers in it. */
 	private boolean hasLimitThatFollowsTime() {
 		return this.refill != null || this.parts.sharingHeader() != null || this.concurrencyLimit.followsTime()
-				|| this.parkedRecords.scopeLimits().size() > 0;
+				|| this.parkedRecords.limits().busy().size() > 0;
 	}
 
 	private boolean isEmpty() {

@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
-import io.queuestarter.internal.engine.dispatch.limit.Limit;
 import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
 import io.queuestarter.internal.engine.dispatch.limit.Limiter;
+import io.queuestarter.internal.engine.dispatch.limit.SlotLimit;
 import io.queuestarter.internal.engine.handler.pool.PermitLimiter;
 
 /**
@@ -48,7 +48,7 @@ final class LaneLimiters {
 	}
 
 	/** The limit on the slots. */
-	Limit ofSlots() {
+	SlotLimit ofSlots() {
 		return lowestOf(this.limiters.subList(0, OF_SLOTS));
 	}
 
@@ -61,11 +61,11 @@ final class LaneLimiters {
 		return ofSlots.followsFailures() ? ofSlots : lowestOf(this.limiters).reason();
 	}
 
-	private static Limit lowestOf(List<Limiter> limiters) {
+	private static SlotLimit lowestOf(List<Limiter> limiters) {
 		return limiters.stream()
 			.map(Limiter::limit)
 			.filter(Objects::nonNull)
-			.min(Comparator.comparingInt(Limit::tasks))
+			.min(Comparator.comparingInt(SlotLimit::tasks))
 			.orElseThrow();
 	}
 

@@ -168,7 +168,7 @@ public final class PausesAndLimits {
 			engine.setLimits(Objects.requireNonNullElseGet(this.directives.limits().get(engine.lane()),
 					engine::configuredLimits));
 			engine.setTenants(this.directives.tenants());
-			engine.parkedRecords().pause(paused);
+			engine.parkedRecords().limits().partitions().pause(paused);
 			engine.pause(paused.contains("") || paused.contains(engine.lane()));
 		}
 		this.partitions.get().forEach((records) -> records.pause(paused.contains(records.partition().toString())));

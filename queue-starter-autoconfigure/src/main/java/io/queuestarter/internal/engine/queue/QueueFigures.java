@@ -227,7 +227,7 @@ public final class QueueFigures {
 	public List<Instant> partialOutages() {
 		return this.lanes.engines()
 			.stream()
-			.flatMap((engine) -> Stream.ofNullable(engine.parkedRecords().retrySlots().manyHangSince()))
+			.flatMap((engine) -> Stream.ofNullable(engine.parkedRecords().limits().hanging().manyHangSince()))
 			.toList();
 	}
 

@@ -7,7 +7,6 @@ import java.util.function.Supplier;
 import io.queuestarter.internal.engine.deferred.BacklogWatch;
 import io.queuestarter.internal.engine.deferred.BacklogWatch.Backlog;
 import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.waiting.Refetcher;
@@ -61,7 +60,7 @@ record BacklogDropper(Refetcher refetcher, List<PartitionRange> ranges, long lim
 		long left = before;
 		for (int index = backlog.records().size() - 1; index > 0 && left > keptBytes; index--) {
 			Delivery delivery = backlog.records().get(index);
-			boolean mayDrop = delivery.state() == DeliveryState.QUEUED && RefetchSelector.mayDropUntried(delivery);
+			boolean mayDrop = delivery.isQueued() && RefetchSelector.mayDropUntried(delivery);
 			left -= (mayDrop && drop.test(delivery)) ? delivery.size() : 0;
 		}
 		return left < before;

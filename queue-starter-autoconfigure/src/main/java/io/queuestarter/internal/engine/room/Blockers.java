@@ -113,10 +113,12 @@ final class Blockers {
 					&& nowNanos - delivery.admittedNanos() >= lane(delivery).timeout().toNanos() / 2;
 		}
 		Attempt attempt = delivery.attempt();
+		if (delivery.isParked()) {
+			return waitsLong(delivery, check.anyLaneRuns(), nowNanos);
+		}
 		return switch (delivery.state()) {
 			case IN_FLIGHT ->
 				check.isWindowFull() && attempt != null && !attempt.isInSharedCall() && attempt.isHalfOver(nowNanos);
-			case WAITING -> waitsLong(delivery, check.anyLaneRuns(), nowNanos);
 			case QUEUED -> delivery.hasFailed() || (this.lanes.size() > 1 && check.anyLaneRuns()
 					&& this.lanes.get(delivery.context().index()).isStalled());
 			default -> false;
@@ -125,20 +127,17 @@ final class Blockers {
 
 	private boolean waitsLong(Delivery delivery, boolean anyLaneRuns, long nowNanos) {
 		// The inbox usually answers long before a move would end.
-		if (delivery.waitedFor(WaitReason.INBOX)
+		if (delivery.isParkedFor(WaitReason.INBOX)
 				&& nowNanos - delivery.admittedNanos() < lane(delivery).timeout().toNanos()) {
 			return false;
 		}
-		// After a pause, it takes a moment to queue thousands of records again.
-		if (delivery.waitedFor(WaitReason.OUTAGE) && !this.lanes.get(delivery.context().index()).hasOutagePause()) {
-			return false;
-		}
-		if (delivery.waitedFor(WaitReason.OUTAGE) && delivery.range().role().allowsSkipping()
+		if (delivery.isParkedFor(WaitReason.OUTAGE) && delivery.range().role().allowsSkipping()
 				&& lane(delivery).movesPausedTenants() && !delivery.hasFailed()) {
 			return anyLaneRuns && lane(delivery).isInTheWay(delivery);
 		}
-		return (delivery.waitsUntil() == Delivery.NOT_KNOWN) ? delivery.hasFailed() || anyLaneRuns
-				: !delivery.waitedFor(WaitReason.ZONE) && delivery.waitsUntil() - nowNanos >= SOON_NANOS;
+		long until = delivery.parkedUntil();
+		return (until == Delivery.NOT_KNOWN) ? delivery.hasFailed() || anyLaneRuns
+				: !delivery.waitedFor(WaitReason.ZONE) && until - nowNanos >= SOON_NANOS;
 	}
 
 	/**

@@ -1,7 +1,6 @@
 package io.queuestarter.internal.engine.room;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 
@@ -13,7 +12,7 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 record FailedLetters(Blockers blockers, RefetchSelector selector) implements BacklogStrategy {
 
 	private static boolean isFailed(Delivery delivery) {
-		return delivery.hasFailed() && delivery.state() == DeliveryState.WAITING;
+		return delivery.hasFailed() && delivery.isParked();
 	}
 
 	@Override

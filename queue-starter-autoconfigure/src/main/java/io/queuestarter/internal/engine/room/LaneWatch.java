@@ -17,8 +17,6 @@ final class LaneWatch {
 
 	private boolean isStalled;
 
-	private boolean hasOutagePause;
-
 	LaneWatch(Lane lane, long nowNanos) {
 		this.lane = lane;
 		this.lastProgressNanos = nowNanos;
@@ -38,14 +36,8 @@ final class LaneWatch {
 			this.handled = current;
 			this.lastProgressNanos = nowNanos;
 		}
-		this.hasOutagePause = this.lane.circuits().isAnyPaused();
 		this.isStalled = this.lane.dispatcher().isPaused() || this.lane.circuits().isPaused()
 				|| nowNanos - this.lastProgressNanos >= this.lane.timeout().toNanos() / 2;
-	}
-
-	/** Whether an outage has paused any of its records, at the last check. */
-	boolean hasOutagePause() {
-		return this.hasOutagePause;
 	}
 
 	/** Whether the lane is paused, or nothing has succeeded for half a timeout. */

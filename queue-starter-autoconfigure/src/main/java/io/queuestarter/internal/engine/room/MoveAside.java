@@ -4,7 +4,6 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.copies.Destination;
 import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.waiting.Routes;
@@ -27,7 +26,7 @@ record MoveAside(Blockers blockers) implements BacklogStrategy {
 
 	/** However soon such a record is due, it will probably fail again. */
 	private boolean waitsAfterOutage(Delivery delivery) {
-		return delivery.state() == DeliveryState.WAITING && !delivery.isWithFormerOwner() && delivery.hasFailed()
+		return delivery.isParked() && !delivery.isWithFormerOwner() && delivery.hasFailed()
 				&& delivery.failedAttempts().hasOutage()
 				&& this.blockers.lane(delivery).routes().sideTopics().areConfigured();
 	}

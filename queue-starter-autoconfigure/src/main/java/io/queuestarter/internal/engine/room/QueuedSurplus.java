@@ -14,7 +14,6 @@ import io.queuestarter.internal.engine.admission.SurplusRule;
 import io.queuestarter.internal.engine.copies.CopyWriter;
 import io.queuestarter.internal.engine.copies.Destination;
 import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 
@@ -53,9 +52,8 @@ public record QueuedSurplus(List<Lane> lanes, SurplusRule rule, CopyWriter copyW
 			if (this.rule.appliesTo(range) && !range.queues().isPaused() && (isFull || hasPaces)
 					&& this.rule.canMoveFrom(range, lane)) {
 				range.ledger().forEachOutstanding((delivery) -> {
-					boolean isParked = delivery.state() == DeliveryState.WAITING
-							&& delivery.waitedFor(WaitReason.OUTAGE) && lane.movesPausedTenants();
-					boolean isNew = delivery.state() == DeliveryState.QUEUED && delivery.attempt() == null;
+					boolean isParked = isFull && delivery.isParkedFor(WaitReason.OUTAGE) && lane.movesPausedTenants();
+					boolean isNew = delivery.attempt() == null && delivery.isQueued();
 					AdmissionDecision decision = (delivery.context().index() == laneIndex && (isParked || isNew)
 							&& (isFull || delivery.isHeldForTenant()) && !isSuspect(delivery))
 									? this.rule.decide(delivery, lane, true, nowNanos) : null;

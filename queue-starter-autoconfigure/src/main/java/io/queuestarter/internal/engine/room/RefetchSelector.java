@@ -9,7 +9,6 @@ import java.util.function.Predicate;
 
 import io.queuestarter.internal.engine.admission.Lane;
 import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.waiting.MemoryAllowance;
@@ -87,7 +86,7 @@ record RefetchSelector(List<Lane> lanes, Blockers blockers, Refetcher refetcher,
 		}
 		WaitReason reason = delivery.waitsFor();
 		return reason == WaitReason.OUTAGE || reason == WaitReason.PAUSE
-				|| (delivery.state() == DeliveryState.WAITING && delivery.attempt() != null);
+				|| (delivery.isParked() && delivery.attempt() != null);
 	}
 
 	/**
@@ -106,7 +105,7 @@ record RefetchSelector(List<Lane> lanes, Blockers blockers, Refetcher refetcher,
 			.divide(check.candidates().stream().map(laneAndTenant).distinct().count());
 		Map<Object, LongSummaryStatistics> sizes = new HashMap<>();
 		return (delivery) -> {
-			if (delivery.state() != DeliveryState.QUEUED || delivery.waitedFor(WaitReason.FETCH)
+			if (!delivery.isQueued() || delivery.waitedFor(WaitReason.FETCH)
 					|| (check.range().role().allowsSkipping()
 							&& !this.surplus.isOfSlowLane(delivery, check.nowNanos()))) {
 				return false;

@@ -48,12 +48,11 @@ record SidePartition(Blockers blockers, RefetchSelector selector) implements Bac
 	 */
 	private @Nullable Destination destination(Delivery delivery, boolean isWindowFull, boolean isMostlySettled,
 			long nowNanos) {
-		boolean isParked = delivery.state() == DeliveryState.WAITING;
-		if (!isParked && delivery.waitsFor() != WaitReason.PAUSE) {
+		if (!delivery.isParked() && delivery.waitsFor() != WaitReason.PAUSE) {
 			return null;
 		}
 		Routes routes = this.blockers.lane(delivery).routes();
-		long until = isParked ? delivery.waitsUntil() : Delivery.NOT_KNOWN;
+		long until = delivery.parkedUntil();
 		boolean moveHelps = (until != Delivery.NOT_KNOWN)
 				? isWindowFull || Schedule.isFar(TimeUnit.NANOSECONDS.toMillis(until - nowNanos)) : isMostlySettled;
 		return (moveHelps && routes.sideTopics().areConfigured())
@@ -127,7 +126,7 @@ record SidePartition(Blockers blockers, RefetchSelector selector) implements Bac
 
 	private void move(Delivery delivery, long nowNanos) {
 		Lane lane = this.blockers.lane(delivery);
-		long until = delivery.waitsUntil();
+		long until = delivery.parkedUntil();
 		Destination schedule = lane.routes().schedule(delivery, (until != Delivery.NOT_KNOWN) ? until : nowNanos);
 		if (schedule != null && !delivery.refetchThen(() -> move(delivery, nowNanos))) {
 			lane.settler().interventions().moveAside(delivery, schedule);

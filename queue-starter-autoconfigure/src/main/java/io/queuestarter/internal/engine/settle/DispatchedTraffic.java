@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
-import io.queuestarter.internal.engine.dispatch.TenantLoad;
+import io.queuestarter.internal.engine.dispatch.ShareLoad;
 import io.queuestarter.internal.engine.outage.Circuit;
 import io.queuestarter.internal.engine.outage.Traffic;
 
@@ -31,7 +31,7 @@ record DispatchedTraffic(Dispatcher<Delivery> dispatcher, Circuit circuit) imple
 
 	@Override
 	public List<String> activeTenants() {
-		return this.dispatcher.tenants().stream().map(TenantLoad::name).toList();
+		return this.dispatcher.shares().stream().map(ShareLoad::name).toList();
 	}
 
 }

@@ -72,7 +72,7 @@ record FailedRecords(Backoff backoff, RetryBudget budget, ParkedRecords parkedRe
 		// In an outage pause, an unreadable record has not tested the service, so
 		// another record does.
 		if (failure.kind() == Kind.UNREADABLE) {
-			this.parkedRecords.inOutage().dispatchNextTrial(attempt.outagePause());
+			this.parkedRecords.limits().outages().tryAnother(attempt.outagePause());
 		}
 	}
 
@@ -175,10 +175,11 @@ record FailedRecords(Backoff backoff, RetryBudget budget, ParkedRecords parkedRe
 				(reason == WaitReason.OUTAGE) ? Delivery.NOT_KNOWN : this.time.nanoTime() + delay.toNanos())) {
 			this.outcomes.retried();
 			if (failure.kind() == Kind.TIMEOUT) {
-				this.parkedRecords.retrySlots().timedOut(delivery);
+				this.parkedRecords.limits().hanging().timedOut(delivery);
 			}
 			if (reason == WaitReason.OUTAGE) {
-				this.parkedRecords.inOutage().hold(delivery, attempt.outagePause());
+				// From here on, the gate keeps it from starting.
+				this.parkedRecords.dispatch(delivery);
 			}
 			else {
 				this.parkedRecords.schedule(delivery, delay);

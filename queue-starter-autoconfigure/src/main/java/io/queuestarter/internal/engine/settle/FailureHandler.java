@@ -23,7 +23,7 @@ import io.queuestarter.internal.engine.failure.Decision.Count;
 import io.queuestarter.internal.engine.failure.Evidence;
 import io.queuestarter.internal.engine.failure.FailureRule;
 import io.queuestarter.internal.engine.failure.RecordHistory;
-import io.queuestarter.internal.engine.outage.Scope;
+import io.queuestarter.internal.engine.gate.Scope;
 
 /**
  * Takes a failed attempt through four steps: classify the error, collect evidence on the
@@ -151,9 +151,6 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 		if (decision.action() == Action.PAUSE) {
 			attempt.circuit().pauseOfAll().pause(failure.error());
 		}
-		if (!failure.isRefusal()) {
-			this.refusals.endedOtherwise(attempt);
-		}
 		String description = describe(attempt, failure, history)
 				+ FailedRecords.cureOf(attempt, failure).map(". "::concat).orElse("");
 		if ((decision.action() == Action.DEAD_LETTER || decision.action() == Action.KEEP) && !history.isMerged()) {
@@ -167,7 +164,7 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 	}
 
 	/** Lets other records wait for the delay that a service has asked for. */
-	private void holdOthers(Attempt attempt, AttemptFailure failure, Scope concerned, Duration delay, boolean isFirst) {
+	private void holdOthers(Attempt attempt, AttemptFailure failure, Scope.Kind concerned, Duration delay, boolean isFirst) {
 		if (this.refusals.hasTenants()) {
 			this.refusals.holdTenant(attempt, concerned, delay, this.time.nanoTime());
 		}
@@ -217,7 +214,7 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 
 	private void lowerLimit(Attempt attempt, AttemptFailure failure, Evidence evidence, long nowNanos) {
 		// Apart from refusals, old or new, and throttling, only timeouts lower a limit.
-		if (failure.isRefusal() || failure.isThrottled() || evidence.scope() != Scope.LANE) {
+		if (failure.isRefusal() || failure.isThrottled() || evidence.scope() != Scope.Kind.LANE) {
 			this.refusals.lowerLimit(attempt, evidence.scope(), failure, nowNanos);
 		}
 		else {

@@ -2,6 +2,7 @@ package io.queuestarter.internal.engine.settle;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
@@ -23,10 +24,9 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
 import io.queuestarter.internal.engine.delivery.headers.RetryState;
-import io.queuestarter.internal.engine.dispatch.Obstacle;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
+import io.queuestarter.internal.engine.gate.Obstacle;
 import io.queuestarter.internal.engine.outage.Circuit;
-import io.queuestarter.internal.engine.waiting.OutageRecords;
 import io.queuestarter.internal.engine.waiting.ParkedRecords;
 import io.queuestarter.internal.engine.waiting.Routes;
 
@@ -38,7 +38,7 @@ import io.queuestarter.internal.engine.waiting.Routes;
  * interrupt is postponed. <em>Thread-safe; never blocks.</em>
  */
 public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeApplier applier,
-		ParkedRecords parkedRecords, StuckHandlers stuckHandlers, boolean isOrdered, TimeSource time) {
+		ParkedRecords parkedRecords, StuckHandlers stuckHandlers, GivenUpBacklogs givenUp, boolean isOrdered, TimeSource time) {
 
 	private static final Predicate<Attempt> ANY = (attempt) -> true;
 
@@ -256,16 +256,22 @@ public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeA
 	 * @return the number of records
 	 */
 	public int deadLetterPaused(boolean dryRun) {
-		Predicate<Delivery> hasLetters = (delivery) -> this.routes.deadLetter(delivery) != null;
-		OutageRecords paused = this.parkedRecords.inOutage();
-		int count = (int) paused.giveUpBacklogs(hasLetters, dryRun ? null : this::giveUpForOperator);
-		for (Delivery delivery : paused.snapshot()) {
-			count += (dryRun ? hasLetters.test(delivery) : giveUpForOperator(delivery)) ? 1 : 0;
+		List<Delivery> paused = this.parkedRecords.limits().outages().snapshot().stream()
+			.filter((delivery) -> this.routes.deadLetter(delivery) != null).toList();
+		int count = (int) this.givenUp.giveUp(paused, dryRun);
+		for (Delivery delivery : paused) {
+			count += (dryRun || giveUpForOperator(delivery)) ? 1 : 0;
 		}
 		return count;
 	}
 
-	private boolean giveUpForOperator(Delivery delivery) {
+	/** Whether a record belongs to a backlog that an operator has given up. Takes no lock. */
+	public boolean isGivenUp(Delivery delivery) {
+		return this.givenUp.cover(delivery);
+	}
+
+	/** Dead-letters a record of an outage pause. Returns false if that has had no effect. */
+	public boolean giveUpForOperator(Delivery delivery) {
 		Destination letters = this.routes.deadLetter(delivery);
 		return letters != null && deadLetter(delivery, letters, "Dead-lettered by an operator during a pause");
 	}
@@ -276,7 +282,7 @@ public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeA
 	 */
 	public void giveUpOnPausedTenants(Duration after) {
 		long sentBefore = this.time.brokerNow().minus(after).toEpochMilli();
-		for (Delivery delivery : this.parkedRecords.inOutage().ofTenantsPausedFor(after, this.time.nanoTime())) {
+		for (Delivery delivery : this.parkedRecords.limits().outages().ofTenantsPausedFor(after, this.time.nanoTime())) {
 			boolean isOld = delivery.sourceTimestamp() <= sentBefore
 					|| this.time.nanoTime() - delivery.admittedNanos() >= after.toNanos();
 			if (isOld && !delivery.hasRestoreAction() && !delivery.isTenantPaused()

@@ -14,10 +14,9 @@ import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
 import io.queuestarter.internal.engine.failure.AttemptFailure;
-import io.queuestarter.internal.engine.outage.Scope;
+import io.queuestarter.internal.engine.gate.Scope;
+import io.queuestarter.internal.engine.limit.BusyScopes;
 import io.queuestarter.internal.engine.pace.TenantDelays;
-import io.queuestarter.internal.engine.waiting.ScopeId;
-import io.queuestarter.internal.engine.waiting.ScopeLimits;
 
 /**
  * Finds out which records a <em>refusal</em> concerns, and lowers only their limit of
@@ -40,38 +39,38 @@ final class Refusals {
 	private final ConcurrencyLimit laneLimit;
 
 	/** The limits of tenants and circuit keys; each exists from its first refusal on. */
-	private final ScopeLimits scopeLimits;
+	private final BusyScopes busy;
 
 	/** For each scope, the narrower scopes that were refused since its last success. */
-	private final Map<ScopeId, Set<ScopeId>> refusedParts = new ConcurrentHashMap<>();
+	private final Map<Scope, Set<Scope>> refusedParts = new ConcurrentHashMap<>();
 
 	/** Volatile; null unless the lane has a {@code tenant-header}. */
 	private volatile @Nullable TenantDelays delays;
 
-	Refusals(Dispatcher<Delivery> dispatcher, ConcurrencyLimit laneLimit, ScopeLimits scopeLimits) {
+	Refusals(Dispatcher<Delivery> dispatcher, ConcurrencyLimit laneLimit, BusyScopes busy) {
 		this.dispatcher = dispatcher;
 		this.laneLimit = laneLimit;
-		this.scopeLimits = scopeLimits;
+		this.busy = busy;
 	}
 
 	/**
 	 * Counts a refusal, and returns which of the record's scopes it concerns. The failure
 	 * rule then decides whether to {@linkplain #lowerLimit lower its limit}.
 	 */
-	Scope count(Attempt attempt, long nowNanos) {
-		ScopeId narrowest = narrowestScopeOf(attempt);
-		if (narrowest.isKeyPaused()) {
-			return Scope.CIRCUIT_KEY;
+	Scope.Kind count(Attempt attempt, long nowNanos) {
+		Scope narrowest = attempt.delivery().scope();
+		if (this.busy.isKeyPaused(narrowest)) {
+			return Scope.Kind.CIRCUIT_KEY;
 		}
-		for (ScopeId scope = narrowest; scope.kind() != Scope.LANE; scope = scope.wider()) {
+		for (Scope scope = narrowest; scope.kind() != Scope.Kind.LANE; scope = scope.wider()) {
 			if (mayHaveLimit(scope)) {
-				int refusalsInARow = this.scopeLimits.countRefusal(scope, nowNanos);
+				int refusalsInARow = this.busy.countRefusal(scope, nowNanos);
 				// A scope that is always refused tries one record a second. These trials
 				// say nothing about other scopes.
-				if (refusalsInARow == ScopeLimits.MAX_CONSECUTIVE_REFUSALS) {
+				if (refusalsInARow == BusyScopes.MAX_CONSECUTIVE_REFUSALS) {
 					return scope.kind();
 				}
-				Set<ScopeId> refused = this.refusedParts.computeIfAbsent(scope.wider(),
+				Set<Scope> refused = this.refusedParts.computeIfAbsent(scope.wider(),
 						(wider) -> ConcurrentHashMap.newKeySet());
 				refused.add(scope);
 				if (refused.size() < Scope.MANY_PARTS) {
@@ -79,7 +78,7 @@ final class Refusals {
 				}
 			}
 		}
-		return Scope.LANE;
+		return Scope.Kind.LANE;
 	}
 
 	void holdTenantsIn(TenantDelays tenantDelays) {
@@ -96,74 +95,62 @@ final class Refusals {
 	 * refuses many tenants is left to the limit of its key.
 	 * @param concerned the result of {@link #count}
 	 */
-	void holdTenant(Attempt attempt, Scope concerned, Duration delay, long nowNanos) {
-		ScopeId scope = narrowestScopeOf(attempt);
-		if (scope.wholeTenant() != null) {
+	void holdTenant(Attempt attempt, Scope.Kind concerned, Duration delay, long nowNanos) {
+		Scope scope = attempt.delivery().scope();
+		if (scope.isWholeTenant()) {
 			Objects.requireNonNull(this.delays).holdFor(attempt.delivery().tenant(), delay);
 		}
-		else if (concerned == Scope.TENANT) {
-			this.scopeLimits.holdUntil(scope, nowNanos + delay.toNanos());
+		else if (concerned == Scope.Kind.TENANT) {
+			this.busy.holdUntil(scope, nowNanos + delay.toNanos());
 		}
 	}
 
-	private boolean mayHaveLimit(ScopeId scope) {
-		return scope.kind() != Scope.TENANT || this.scopeLimits.size() < MAX_SCOPES || this.scopeLimits.has(scope);
+	private boolean mayHaveLimit(Scope scope) {
+		return scope.kind() != Scope.Kind.TENANT || this.busy.size() < MAX_SCOPES || this.busy.has(scope);
 	}
 
 	/**
 	 * Whether a scope runs only the call of this attempt, so that a lower limit cannot
 	 * help.
 	 */
-	boolean runsAlone(Attempt attempt, Scope kind) {
-		return (kind == Scope.LANE) ? this.dispatcher.limit() <= this.dispatcher.batchSize()
-				: this.scopeLimits.inFlight(tenantOrKeyOf(attempt, kind)) <= this.dispatcher.batchSize();
+	boolean runsAlone(Attempt attempt, Scope.Kind kind) {
+		return (kind == Scope.Kind.LANE) ? this.dispatcher.limit() <= this.dispatcher.batchSize()
+				: this.dispatcher.inFlight(tenantOrKeyOf(attempt, kind)) <= this.dispatcher.batchSize();
 	}
 
-	void lowerLimit(Attempt attempt, Scope kind, AttemptFailure failure, long nowNanos) {
+	void lowerLimit(Attempt attempt, Scope.Kind kind, AttemptFailure failure, long nowNanos) {
 		boolean isByResource = failure.kind() == AttemptFailure.Kind.RESOURCE_BUSY;
-		if (kind == Scope.LANE) {
+		if (kind == Scope.Kind.LANE) {
 			this.laneLimit.refused(isByResource, nowNanos);
 		}
 		else {
-			this.scopeLimits.lower(tenantOrKeyOf(attempt, kind), attempt, isByResource, nowNanos);
+			this.busy.lower(tenantOrKeyOf(attempt, kind), isByResource, nowNanos);
 		}
 	}
 
 	/** Raises the limits of the record's scopes, and counts their refused parts anew. */
 	void succeeded(Attempt attempt) {
-		if (this.scopeLimits.size() > 0) {
-			for (ScopeId scope : narrowestScopeOf(attempt).withWiderBelowLane()) {
-				this.scopeLimits.succeeded(scope);
-				this.scopeLimits.startWaiting(scope);
+		if (this.busy.size() > 0) {
+			for (Scope scope : attempt.delivery().scope().withWiderBelowLane()) {
+				this.busy.succeeded(scope);
 				this.refusedParts.remove(scope.wider());
 			}
 		}
 	}
 
-	/** An attempt has neither succeeded nor been refused, so it only frees its slot. */
-	void endedOtherwise(Attempt attempt) {
-		if (this.scopeLimits.size() > 0) {
-			narrowestScopeOf(attempt).withWiderBelowLane().forEach(this.scopeLimits::startWaiting);
-		}
-	}
-
 	/** Lets trials start, and forgets old refusals. Call it several times a second. */
 	void update(long nowNanos) {
-		List<ScopeId> forgotten = this.scopeLimits.update(nowNanos);
+		List<Scope> forgotten = this.busy.update(nowNanos);
 		this.refusedParts.values().removeIf((parts) -> parts.removeAll(forgotten) && parts.isEmpty());
 		// The outage pause of a key protects its service, so the other keys need no lower
 		// limit.
-		if (forgotten.stream().anyMatch(ScopeId::isKeyPaused)) {
+		if (forgotten.stream().anyMatch(this.busy::isKeyPaused)) {
 			this.laneLimit.forgetRefusals();
 		}
 	}
 
-	private static ScopeId narrowestScopeOf(Attempt attempt) {
-		return ScopeId.narrowestOf(attempt.delivery(), attempt.circuit());
-	}
-
-	private static ScopeId tenantOrKeyOf(Attempt attempt, Scope kind) {
-		ScopeId narrowest = narrowestScopeOf(attempt);
+	private static Scope tenantOrKeyOf(Attempt attempt, Scope.Kind kind) {
+		Scope narrowest = attempt.delivery().scope();
 		return (narrowest.kind() == kind) ? narrowest : narrowest.wider();
 	}
 

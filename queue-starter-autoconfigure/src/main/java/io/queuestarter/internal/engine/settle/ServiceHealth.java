@@ -22,10 +22,11 @@ import io.queuestarter.internal.engine.failure.Evidence;
 import io.queuestarter.internal.engine.failure.Evidence.State;
 import io.queuestarter.internal.engine.failure.Holding;
 import io.queuestarter.internal.engine.failure.RecordHistory;
+import io.queuestarter.internal.engine.gate.Scope;
+import io.queuestarter.internal.engine.limit.LaneLimits;
 import io.queuestarter.internal.engine.outage.Circuit;
 import io.queuestarter.internal.engine.outage.FailedCall;
 import io.queuestarter.internal.engine.outage.RecordStart;
-import io.queuestarter.internal.engine.outage.Scope;
 import io.queuestarter.internal.engine.outage.Traffic;
 
 /**
@@ -49,6 +50,8 @@ final class ServiceHealth {
 
 	private final Refusals refusals;
 
+	private final LaneLimits limits;
+
 	private final Throttling throttling;
 
 	private final ReadableTopics readableTopics = new ReadableTopics();
@@ -60,13 +63,14 @@ final class ServiceHealth {
 
 	private final TimeSource time;
 
-	ServiceHealth(Dispatcher<Delivery> dispatcher, ConcurrencyLimit concurrencyLimit, Refusals refusals,
+	ServiceHealth(Dispatcher<Delivery> dispatcher, ConcurrencyLimit concurrencyLimit, Refusals refusals, LaneLimits limits,
 			Holding holding, TimeSource time) {
 		this.time = time;
 		this.holding = holding;
 		this.dispatcher = dispatcher;
 		this.concurrencyLimit = concurrencyLimit;
 		this.refusals = refusals;
+		this.limits = limits;
 		this.throttling = new Throttling(concurrencyLimit::forgetRefusals);
 	}
 
@@ -98,14 +102,6 @@ final class ServiceHealth {
 		return this.readableTopics.isTombstoneAmongUnreadable(attempt);
 	}
 
-	/**
-	 * Notes a record that says nothing about the service, such as one that a filter has
-	 * dropped.
-	 */
-	void filtered(Attempt attempt) {
-		this.refusals.endedOtherwise(attempt);
-	}
-
 	/** The queue has cancelled an attempt, on which the service may still work. */
 	void cancelled() {
 		this.concurrencyLimit.cancelled();
@@ -128,10 +124,9 @@ final class ServiceHealth {
 		TimeoutCause cause = (!earlier.isHeld() && looksLikeTimeout(attempt, failure, nowNanos))
 				? this.concurrencyLimit.noteTimeout(attempt.startedNanos(), nowNanos) : null;
 		// A tenant that keeps timing out may hang alone. But other instances may also
-		// have
-		// overloaded a service that all tenants share.
+		// have overloaded a service that all tenants share.
 		String tenant = attempt.delivery().tenantOrNull();
-		if (tenant != null && (cause != null || failure.isAnyTimeout()) && this.dispatcher.timedOut(tenant)
+		if (tenant != null && (cause != null || failure.isAnyTimeout()) && this.limits.timedOut(attempt.delivery())
 				&& cause == TimeoutCause.SERVICE) {
 			cause = TimeoutCause.UNKNOWN;
 		}
@@ -144,13 +139,13 @@ final class ServiceHealth {
 		// Otherwise, a merged dead letter or a record of a failed batch counts only
 		// towards an overload.
 		if (history.isMerged() || history.isInFailedBatch()) {
-			return new Evidence(stateOfLane(cause), Scope.LANE, cause, Duration.ZERO, null);
+			return new Evidence(stateOfLane(cause), Scope.Kind.LANE, cause, Duration.ZERO, null);
 		}
 		// Throttling counts as an outage, and so do refusals after ten minutes. Both
 		// still concern only their tenant or circuit key.
 		boolean isRefused = failure.isThrottled()
 				|| (failure.kind() == Kind.OUTAGE && cause == null && history.isRefusedTooLong());
-		Scope scope = (isRefused && !earlier.isHeld()) ? this.refusals.count(attempt, nowNanos) : Scope.LANE;
+		Scope.Kind scope = (isRefused && !earlier.isHeld()) ? this.refusals.count(attempt, nowNanos) : Scope.Kind.LANE;
 		Circuit circuit = attempt.circuit();
 		noteInBreaker(attempt, failure, nowNanos);
 		if (countsForKeys(attempt, failure) && !earlier.hasFault()) {
@@ -181,7 +176,7 @@ final class ServiceHealth {
 	 * Reads the detectors that concern a failure. It adds nothing to them; like any read,
 	 * it lets them forget what has become too old.
 	 */
-	private Evidence evidence(Attempt attempt, AttemptFailure failure, Scope scope, @Nullable TimeoutCause cause,
+	private Evidence evidence(Attempt attempt, AttemptFailure failure, Scope.Kind scope, @Nullable TimeoutCause cause,
 			long nowNanos) {
 		Circuit circuit = attempt.circuit();
 		long downNanos = (failure.isOutage() && mayPauseAll(attempt))
@@ -270,9 +265,9 @@ final class ServiceHealth {
 	 * executor refuses hundreds of records before the first succeeds, so the refusals of
 	 * a resource count only when the limit cannot fall any further.
 	 */
-	private Scope noteRefusal(Attempt attempt, AttemptFailure failure, boolean repeatsBatches, long nowNanos) {
-		Scope scope = this.refusals.count(attempt, nowNanos);
-		boolean mayPause = !(repeatsBatches && isAmongFirstFailedBatches(attempt)) && scope != Scope.TENANT
+	private Scope.Kind noteRefusal(Attempt attempt, AttemptFailure failure, boolean repeatsBatches, long nowNanos) {
+		Scope.Kind scope = this.refusals.count(attempt, nowNanos);
+		boolean mayPause = !(repeatsBatches && isAmongFirstFailedBatches(attempt)) && scope != Scope.Kind.TENANT
 				&& (failure.kind() == Kind.SERVICE_BUSY || this.refusals.runsAlone(attempt, scope));
 		if (mayPause) {
 			attempt.circuit()

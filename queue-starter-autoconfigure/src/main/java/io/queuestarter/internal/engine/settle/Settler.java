@@ -92,14 +92,14 @@ public final class Settler implements AttemptResultListener {
 		this.parkedRecords = parkedRecords;
 		this.stuckHandlers = stuckHandlers;
 		this.interventions = new RecordInterventions(routes, copyWriter, this.applier, parkedRecords, stuckHandlers,
-				dispatcher.isOrdered(), time);
+				new GivenUpBacklogs(parkedRecords.limits().outages()), dispatcher.isOrdered(), time);
 		this.outcomes = outcomes;
 		this.time = time;
 		FailedRecords records = new FailedRecords(backoff, new RetryBudget(time.nanoTime()), parkedRecords,
 				this.interventions, routes, outcomes, new FailureLog(queue, time::nanoTime), time);
 		this.listenerDecisions = new ListenerDecisions(this.applier, records, parkedRecords, outcomes);
-		this.refusals = new Refusals(dispatcher, concurrencyLimit, parkedRecords.scopeLimits());
-		this.health = new ServiceHealth(dispatcher, concurrencyLimit, this.refusals, rule.holding(), time);
+		this.refusals = new Refusals(dispatcher, concurrencyLimit, parkedRecords.limits().busy());
+		this.health = new ServiceHealth(dispatcher, concurrencyLimit, this.refusals, parkedRecords.limits(), rule.holding(), time);
 		this.failureHandler = new FailureHandler(rule, this.health, concurrencyLimit, this.refusals, records,
 				this.listenerDecisions, this.tenantFailures, time);
 		this.slowRecords = new SlowRecordWatch(dispatcher, time);
@@ -147,8 +147,7 @@ public final class Settler implements AttemptResultListener {
 				this.outcomes.acknowledged(attempt, kind);
 				this.slowRecords.succeeded(now - attempt.startedNanos());
 				attempt.concluded(AttemptOutcome.ACKED, null);
-				this.parkedRecords.inOutage().dispatchIfEnded(pause);
-				this.parkedRecords.retrySlots().succeeded(attempt.delivery());
+				this.parkedRecords.limits().outages().openIfEnded(pause);
 			});
 		}
 		else if (attempt.isCutOff()) {
@@ -176,8 +175,7 @@ public final class Settler implements AttemptResultListener {
 	private void concludeWithoutEvidence(Attempt attempt, RecordEvent.Kind kind) {
 		this.outcomes.acknowledged(attempt, kind);
 		attempt.concluded(AttemptOutcome.ACKED, null);
-		this.health.filtered(attempt);
-		this.parkedRecords.inOutage().dispatchNextTrial(attempt.outagePause());
+		this.parkedRecords.limits().outages().tryAnother(attempt.outagePause());
 	}
 
 	@Override
@@ -274,8 +272,7 @@ public final class Settler implements AttemptResultListener {
 	}
 
 	/**
-	 * Times out and cancels overdue attempts, releases slots of stuck handlers and
-	 * dispatches records whose pause has ended. Must not be called concurrently.
+	 * Times out and cancels overdue attempts, releases slots of stuck handlers and asks the limits again. Must not be called concurrently.
 	 */
 	public void runPeriodicChecks() {
 		long nowNanos = this.time.nanoTime();
@@ -286,8 +283,10 @@ public final class Settler implements AttemptResultListener {
 			}
 		});
 		this.stuckHandlers.cancelAndRelease(nowNanos, this.outcomes::stuck);
-		this.parkedRecords.dispatchReady();
+		this.parkedRecords.wakeDue();
 		this.refusals.update(nowNanos);
+		this.interventions.givenUp().forgetEndedPauses();
+		this.parkedRecords.limits().update();
 		this.slowRecords.checkIfDue(nowNanos);
 	}
 

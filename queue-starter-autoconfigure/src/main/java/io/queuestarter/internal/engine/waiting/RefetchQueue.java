@@ -21,8 +21,8 @@ import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.RangeMemory;
-import io.queuestarter.internal.engine.dispatch.Obstacle;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
+import io.queuestarter.internal.engine.gate.Obstacle;
 
 /**
  * The <em>dropped</em> records of one lane and tenant in one partition: unsettled records
@@ -206,9 +206,9 @@ final class RefetchQueue {
 	 */
 	private boolean wouldWaitWithAnEntry(Delivery delivery) {
 		TaskQueue<Delivery> queue = delivery.queue();
-		return this.isOfOneTenant && queue != null && queue.holdOfTenant(delivery) == Obstacle.TENANT_RATE
+		return this.isOfOneTenant && queue != null && delivery.closedBy() == Obstacle.SCOPE_RATE
 				&& !delivery.hasRestoreAction() && this.range.window().isMetadataHalfFull()
-				&& !(this.ready.records.isEmpty() && queue.hasLineOfTenant(delivery));
+				&& !(this.ready.records.isEmpty() && queue.hasSeveralOf(delivery.scope().share()));
 	}
 
 	/**
@@ -257,7 +257,7 @@ final class RefetchQueue {
 	}
 
 	private boolean fitsAhead(Delivery delivery, MemoryAllowance allowance) {
-		return this.retryMemory == null && delivery.state() == DeliveryState.QUEUED && this.ahead.isBelow(allowance)
+		return this.retryMemory == null && delivery.isQueued() && this.ahead.isBelow(allowance)
 				&& this.range.window().mayFetch(delivery.offset(), this.ahead.records.size() < MIN_RECORDS_PER_FETCH);
 	}
 
@@ -324,7 +324,7 @@ final class RefetchQueue {
 		}
 
 		private static boolean isQueued(Delivery delivery) {
-			return delivery.state() == DeliveryState.QUEUED && delivery.attempt() == null && !delivery.isDropped();
+			return delivery.isQueued() && delivery.attempt() == null && !delivery.isDropped();
 		}
 
 	}

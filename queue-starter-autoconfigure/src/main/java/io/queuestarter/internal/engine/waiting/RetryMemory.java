@@ -65,7 +65,7 @@ final class RetryMemory {
 	/** Whether a record runs or is about to, and has not failed since it was restored. */
 	private static boolean runsSoon(Delivery retry) {
 		return retry.waitedFor(WaitReason.FETCH) && !retry.isDropped()
-				&& (retry.state() == DeliveryState.IN_FLIGHT || (retry.state() == DeliveryState.QUEUED
+				&& (retry.state() == DeliveryState.IN_FLIGHT || (retry.isQueued()
 						&& retry.waitsFor() != WaitReason.PAUSE && !retry.isHeldForTenant()));
 	}
 

@@ -55,6 +55,7 @@ import io.queuestarter.internal.engine.handler.decode.PartDecoder;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
 import io.queuestarter.internal.engine.journal.RecordJournal;
 import io.queuestarter.internal.engine.ledger.AckedSet;
+import io.queuestarter.internal.engine.limit.LaneLimits;
 import io.queuestarter.internal.engine.outage.Circuits;
 import io.queuestarter.internal.engine.outage.OutageSettings;
 import io.queuestarter.internal.engine.room.PartitionUnblocker;
@@ -171,7 +172,7 @@ final class FailingService {
 		this.outcomes = outcomes;
 		this.sideTopics.markExisting(TOPIC, PARTITIONS);
 		this.circuits.onChange(() -> this.concurrencyLimit.beginSlowStart(this.clock.nanoTime()));
-		ParkedRecords parkedRecords = new ParkedRecords(this.timer, this.dispatcher, this.clock);
+		ParkedRecords parkedRecords = new ParkedRecords(this.timer, this.dispatcher, new LaneLimits(this.dispatcher, this.circuits, this.clock), this.clock);
 		Routes routes = new Routes(this.sideTopics, "{topic}-dlq");
 		StuckHandlers stuckHandlers = new StuckHandlers(this.dispatcher, Duration.ofSeconds(5), 62, this.clock);
 		this.settler = new Settler(TOPIC,

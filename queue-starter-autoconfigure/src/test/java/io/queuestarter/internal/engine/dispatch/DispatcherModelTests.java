@@ -82,6 +82,9 @@ class DispatcherModelTests {
 			this.lowMark = random.nextInt(6);
 			this.dispatcher = new Dispatcher<>(this.slots, this.lowMark, this::startWorker, this::run,
 					() -> this.told++);
+			if (random.nextBoolean()) {
+				this.dispatcher.allowRuns((task) -> task % 7 != 0);
+			}
 			this.aside = this.dispatcher.openSecondary(Integer.MAX_VALUE);
 			add(this.aside);
 		}
@@ -147,7 +150,7 @@ class DispatcherModelTests {
 			if (!waiting.isEmpty()) {
 				this.turn.add(queue);
 			}
-			if (waiting.size() == queue.lowMark || waiting() == this.lowMark) {
+			if (queue != this.aside && (waiting.size() == queue.lowMark || waiting() == this.lowMark)) {
 				assertThat(this.told).as("times told of room").isOne();
 			}
 			this.told = 0;

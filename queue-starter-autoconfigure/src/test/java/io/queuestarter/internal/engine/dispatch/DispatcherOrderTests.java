@@ -13,6 +13,7 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
+import io.queuestarter.internal.engine.gate.Obstacle;
 import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.Seeds;
 

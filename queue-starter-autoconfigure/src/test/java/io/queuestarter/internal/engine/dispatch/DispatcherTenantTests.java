@@ -15,6 +15,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
+import io.queuestarter.internal.engine.gate.Obstacle;
+import io.queuestarter.internal.engine.gate.Scope;
+import io.queuestarter.internal.engine.limit.TenantSlots;
 import io.queuestarter.testkit.Effort;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -53,7 +56,7 @@ class DispatcherTenantTests {
 	@Test
 	void onlyATenantWithoutACallPassesAFullGate() {
 		TaskQueue<String> queue = open(250, 999);
-		this.dispatcher.gate(new CallGate() {
+		this.dispatcher.limitCalls(new CallGate() {
 
 			@Override
 			public int allowed(int wanted, int running) {
@@ -101,10 +104,10 @@ class DispatcherTenantTests {
 			submit(queue, "t" + tenant, 1);
 			end("");
 		}
-		assertThat(this.dispatcher.tenants()).hasSize(256);
+		assertThat(this.dispatcher.shares()).hasSize(256);
 
 		pass(30);
-		assertThat(this.dispatcher.tenants()).isEmpty();
+		assertThat(this.dispatcher.shares()).isEmpty();
 	}
 
 	@Test
@@ -158,7 +161,7 @@ class DispatcherTenantTests {
 		assertThat(this.workers).isEmpty();
 		assertThat(this.dispatcher.buffered()).isZero();
 		assertThat(queue.waiting()).isEqualTo(9);
-		assertThat(queue.obstacle("a:last")).isEqualTo(Obstacle.TENANT);
+		assertThat(queue.obstacle("a:last")).isEqualTo(Obstacle.SCOPE_SLOTS);
 	}
 
 	@Test
@@ -170,7 +173,8 @@ class DispatcherTenantTests {
 			return batch;
 		}, Integer.MAX_VALUE);
 		this.dispatcher = new Dispatcher<>(100, 0, this.workers::add, (task, slot) -> true, () -> {
-		}, null, batching, new Tenancy<>(DispatcherTenantTests::tenantOf, 30, null, () -> 0));
+		}, null, batching, new Scoping<>((task) -> Scope.ofTenant(tenantOf(task)), true, () -> 0));
+		this.dispatcher.gate().add(new TenantSlots<>(this.dispatcher.usage(), 30));
 
 		submit(this.dispatcher.open(0), "a", 60);
 
@@ -237,7 +241,8 @@ class DispatcherTenantTests {
 			this.started.add(task);
 			return false;
 		}, () -> {
-		}, null, null, new Tenancy<>(DispatcherTenantTests::tenantOf, limit, null, () -> this.nanos));
+		}, null, null, new Scoping<>((task) -> Scope.ofTenant(tenantOf(task)), true, () -> this.nanos));
+		this.dispatcher.gate().add(new TenantSlots<>(this.dispatcher.usage(), limit));
 		return this.dispatcher.open(0);
 	}
 

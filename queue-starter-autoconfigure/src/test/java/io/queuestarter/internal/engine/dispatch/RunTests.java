@@ -1,89 +1,146 @@
 package io.queuestarter.internal.engine.dispatch;
 
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.function.Function;
+import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-import io.queuestarter.test.ManualClock;
-import io.queuestarter.test.ManualTimer;
+import io.queuestarter.internal.engine.gate.Grant;
+import io.queuestarter.internal.engine.gate.Limit;
+import io.queuestarter.internal.engine.gate.Line;
+import io.queuestarter.internal.engine.gate.Obstacle;
+import io.queuestarter.internal.engine.gate.Scope;
+import io.queuestarter.internal.engine.limit.SilentTenants;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-/** Runs of quick tasks. By task 1,000, they have their full length. */
+/**
+ * Workers pass the lock by while nothing limits them. Task n has the key n % 50, and the
+ * tenant n % 5.
+ */
 class RunTests {
 
 	private static final int TASKS = 2_000;
 
 	private static final int SPECIAL = 1_000;
 
-	private final ManualClock clock = new ManualClock();
-
-	private final ManualTimer timer = new ManualTimer(this.clock);
-
 	private final Queue<Runnable> workers = new ArrayDeque<>();
 
 	private final List<Integer> ran = new ArrayList<>();
 
-	/** What the queue had waiting during each task, which changes once for each run. */
-	private final List<Integer> waiting = new ArrayList<>();
+	private final Set<Integer> finished = ConcurrentHashMap.newKeySet();
 
 	private final Map<Integer, Runnable> during = new HashMap<>();
 
-	private Duration taskTime = Duration.ofNanos(100);
+	private final Queue<Integer> keptSlots = new ArrayDeque<>();
 
-	private int failing = -1;
-
-	private int asynchronous = -1;
+	private IntPredicate isAsynchronous = (task) -> false;
 
 	private int lowMarks;
 
-	private final Dispatcher<Integer> dispatcher = new Dispatcher<>(4, 300, this.workers::add, this::run,
-			() -> this.lowMarks++);
+	private Dispatcher<Integer> dispatcher;
 
-	private final TaskQueue<Integer> queue = this.dispatcher.open(-1);
+	private TaskQueue<Integer> queue;
 
-	RunTests() {
-		this.dispatcher.allowRuns(new RunRules<>((task) -> task != this.failing, this.clock::nanoTime, this.timer));
+	@ParameterizedTest
+	@CsvSource({ "0, false", "50, false", "1, false", "0, true", "50, true" })
+	void backlogTakesTheLockForFewOfItsTasks(int keys, boolean hasTenants) {
+		open(250, keys, hasTenants);
+
+		submitAndWork();
+
+		assertThat(this.ran).containsExactlyInAnyOrderElementsOf(all());
+		assertThat(this.dispatcher.locksTaken()).isLessThan(TASKS / 20);
+		assertThat(this.dispatcher.inFlight() + this.dispatcher.waiting() + this.dispatcher.activeKeys()).isZero();
 	}
 
 	@ParameterizedTest
-	@ValueSource(ints = { 100, 5_000, 60_000 })
-	void runHasWhatFinishesIn100Microseconds(int nanos) {
-		this.taskTime = Duration.ofNanos(nanos);
+	@CsvSource({ "0, false", "50, false", "0, true", "50, true" })
+	void taskThatFindsAFreeSlotTakesTheLockOnlyToBeSubmitted(int keys, boolean hasTenants) {
+		open(250, keys, hasTenants);
+		submitAndWork();
+		long before = this.dispatcher.locksTaken();
+
+		for (int task = TASKS; task < TASKS + 100; task++) {
+			this.queue.submit(task);
+			work();
+		}
+
+		assertThat(this.ran).hasSize(TASKS + 100);
+		assertThat(this.dispatcher.locksTaken() - before).isEqualTo(100);
+	}
+
+	@Test
+	void fullSlotsPassFromAsynchronousTasksToTheNextWithoutTheLock() {
+		open(250, 0, false);
+		this.isAsynchronous = (task) -> true;
+
+		submitAndWork();
+		assertThat(this.ran).hasSize(250);
+		while (!this.keptSlots.isEmpty()) {
+			this.dispatcher.release(this.keptSlots.remove());
+			work();
+			assertThat(this.keptSlots).hasSizeLessThanOrEqualTo(250);
+		}
+
+		assertThat(this.ran).isEqualTo(all());
+		assertThat(this.dispatcher.locksTaken()).isLessThan(TASKS / 20);
+	}
+
+	@Test
+	void closedScopeCostsTheOthersNoLock() {
+		open(250, 0, true);
+		this.dispatcher.gate().add(new Limit<>() {
+
+			@Override
+			public Grant grant(Line line) {
+				return line.scope().name().equals("0") ? new Grant(0, Obstacle.SCOPE_PAUSE) : null;
+			}
+
+		});
+
+		submitAndWork();
+
+		assertThat(this.ran).hasSize(TASKS / 5 * 4).noneMatch((task) -> task % 5 == 0);
+		assertThat(this.dispatcher.locksTaken()).isLessThan(TASKS / 20);
+	}
+
+	@Test
+	void consumerHearsOfTheLowMark() {
+		open(4, 0, false);
+		this.during.put(TASKS - 302, () -> assertThat(this.lowMarks).isZero());
+		this.during.put(TASKS - 301, () -> assertThat(this.lowMarks).isOne());
 
 		submitAndWork();
 
 		assertThat(this.ran).isEqualTo(all());
-		assertThat(this.waiting).filteredOn(this.waiting.get(SPECIAL)::equals).hasSize(Math.min(256, 100_000 / nanos));
 		assertThat(this.lowMarks).isOne();
-		assertThat(this.dispatcher.inFlight()).isZero();
 	}
 
 	@Test
-	void othersRunTheTasksBehindASlowOneAfterAMillisecond() {
+	void othersRunTheTasksBehindASlowOneAtOnce() {
+		open(4, 0, false);
 		List<Integer> inFlight = new ArrayList<>();
 		this.during.put(SPECIAL, () -> {
 			this.dispatcher.forEachInFlight(inFlight::add);
-			work();
-			assertThat(this.ran).doesNotContain(SPECIAL + 1);
-			this.clock.advance(Duration.ofMillis(1));
-			this.timer.runDue();
 			work();
 			assertThat(this.ran).hasSize(TASKS);
 		});
@@ -91,31 +148,52 @@ class RunTests {
 		submitAndWork();
 
 		assertThat(inFlight).as("the timeout finds it").containsExactly(SPECIAL);
-		assertThat(this.ran).containsExactlyInAnyOrderElementsOf(all());
+		assertThat(this.ran).isEqualTo(all());
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "pause", "pause of the queue", "stop" })
-	void pauseEndsARunAtOnceAndKeepsTheOrder(String kind) {
+	@CsvSource({ "pause, 0", "pause of the queue, 0", "stop, 0", "pause, 1", "pause of the queue, 1", "limit, 0",
+			"limit, 1" })
+	void pauseEndsARunAtOnceAndKeepsTheOrder(String kind, int keys) {
+		open(4, keys, false);
+		AtomicBoolean isClosed = new AtomicBoolean();
+		this.dispatcher.gate().add(new Limit<>() {
+
+			@Override
+			public Grant grant(Line line) {
+				return isClosed.get() ? new Grant(0, Obstacle.SCOPE_PAUSE) : null;
+			}
+
+		});
 		this.during.put(SPECIAL, switch (kind) {
 			case "pause" -> () -> this.dispatcher.pause(true);
 			case "stop" -> this.dispatcher::stop;
+			case "limit" -> () -> {
+				isClosed.set(true);
+				this.dispatcher.recheck(Scope.LANE);
+			};
 			default -> () -> this.queue.pause(true);
 		});
 
 		submitAndWork();
-		assertThat(this.ran).last().isEqualTo(SPECIAL);
-		assertThat(this.queue.waiting()).isEqualTo(TASKS - SPECIAL - 1);
 
+		assertThat(this.ran).last().isEqualTo(SPECIAL);
+		assertThat(this.queue.waiting() + this.dispatcher.waitingForKey()).isEqualTo(TASKS - SPECIAL - 1);
+
+		isClosed.set(false);
+		this.dispatcher.recheck(Scope.LANE);
 		this.dispatcher.pause(false);
 		this.queue.pause(false);
 		this.dispatcher.start();
 		work();
+
 		assertThat(this.ran).isEqualTo(all());
 	}
 
-	@Test
-	void revocationEndsARunAtOnce() {
+	@ParameterizedTest
+	@ValueSource(ints = { 0, 1 })
+	void revocationEndsARunAtOnce(int keys) {
+		open(4, keys, false);
 		this.during.put(SPECIAL, this.queue::close);
 
 		submitAndWork();
@@ -125,7 +203,8 @@ class RunTests {
 	}
 
 	@Test
-	void taskOfARunCanBeDropped() {
+	void plannedTaskCanBeDropped() {
+		open(4, 0, false);
 		this.during.put(SPECIAL, () -> this.queue.drop((task) -> task == SPECIAL + 1));
 
 		submitAndWork();
@@ -133,93 +212,110 @@ class RunTests {
 		assertThat(this.ran).hasSize(TASKS - 1).doesNotContain(SPECIAL + 1);
 	}
 
-	@Test
-	void failureGivesOtherQueuesTheirTurn() {
-		this.failing = SPECIAL;
-		this.during.put(SPECIAL, () -> this.dispatcher.openForRetries().submit(-2));
+	@ParameterizedTest
+	@CsvSource({ "true, 0", "false, 0", "true, 1", "false, 1" })
+	void taskOfAnotherQueueDoesNotWaitForARunOrABusyKey(boolean isRetry, int keys) {
+		open(1, keys, false);
+		this.during.put(SPECIAL,
+				() -> (isRetry ? this.dispatcher.openForRetries() : this.dispatcher.open(0)).submit(-1));
 
 		submitAndWork();
 
-		assertThat(this.waiting.get(SPECIAL + 1)).isNotEqualTo(this.waiting.get(SPECIAL));
-		assertThat(this.ran).hasSize(TASKS + 1).doesNotHaveDuplicates();
-	}
-
-	@Test
-	void asynchronousTaskKeepsItsSlotAlone() {
-		this.asynchronous = SPECIAL;
-
-		submitAndWork();
-
-		List<Integer> inFlight = new ArrayList<>();
-		this.dispatcher.forEachInFlight(inFlight::add);
-		assertThat(inFlight).containsExactly(SPECIAL);
-		assertThat(this.ran).isEqualTo(all());
+		assertThat(this.ran.indexOf(-1)).isBetween(SPECIAL + 1, SPECIAL + 2);
 	}
 
 	@Test
 	void errorThatEndsAWorkerLosesNoTask() {
+		open(4, 0, false);
 		this.during.put(SPECIAL, () -> {
 			throw new OutOfMemoryError("simulated");
 		});
 
 		assertThatExceptionOfType(OutOfMemoryError.class).isThrownBy(this::submitAndWork);
-		this.clock.advance(Duration.ofMillis(1));
-		this.timer.runDue();
 		work();
 
 		assertThat(this.ran).isEqualTo(all());
 	}
 
-	@Test
-	void withoutATimerEachTaskRunsAlone() {
-		this.timer.shutdown();
-
-		submitAndWork();
-
-		assertThat(this.waiting).hasSize(TASKS).doesNotHaveDuplicates();
-	}
-
 	/** The tasks that block end only after all others, so they must hold none back. */
-	@Test
-	void eachTaskRunsOnceWhileThreadsTakeRunsBack() throws InterruptedException {
-		int tasks = 200_000;
+	@ParameterizedTest
+	@CsvSource({ "0, false", "50, false", "50, true" })
+	void eachTaskRunsOnceAndInOrderWhileThreadsCloseRuns(int keys, boolean hasTenants) throws InterruptedException {
+		int tasks = 100_000;
 		AtomicIntegerArray calls = new AtomicIntegerArray(tasks);
+		Set<Integer> early = ConcurrentHashMap.newKeySet();
 		CountDownLatch begun = new CountDownLatch(tasks);
 		Semaphore end = new Semaphore(0);
-		try (ScheduledExecutorService threads = Executors.newSingleThreadScheduledExecutor()) {
-			Dispatcher<Integer> real = new Dispatcher<>(100, 0, Thread::startVirtualThread, (task, slot) -> {
-				calls.incrementAndGet(task);
-				begun.countDown();
-				if (task % 5_003 == 0) {
-					end.acquireUninterruptibly();
-				}
-				return true;
-			}, () -> {
-			});
-			real.allowRuns(new RunRules<>((task) -> true, System::nanoTime, threads));
-			TaskQueue<Integer> source = real.open(0);
-			for (int first = 0; first < tasks; first += 1_000) {
-				source.submit(IntStream.range(first, first + 1_000).boxed().toList());
+		IntPredicate blocks = (task) -> task % 5_003 == 0;
+		Function<Integer, Object> keyOf = (task) -> (keys == 0 || blocks.test(task)) ? null : task % keys;
+		Dispatcher<Integer> real = new Dispatcher<>(100, 0, Thread::startVirtualThread, (task, slot) -> {
+			if (keyOf.apply(task) != null && task >= keys && !blocks.test(task - keys)
+					&& !this.finished.contains(task - keys)) {
+				early.add(task);
+			}
+			calls.incrementAndGet(task);
+			begun.countDown();
+			if (blocks.test(task)) {
+				end.acquireUninterruptibly();
+			}
+			return this.finished.add(task);
+		}, () -> {
+		}, orderBy(keyOf), null, scoping(hasTenants));
+		real.allowRuns((task) -> true);
+		TaskQueue<Integer> source = real.open(0);
+		try {
+			for (int first = 0; first < tasks; first += 500) {
+				source.submit(IntStream.range(first, first + 500).boxed().toList());
 				source.pause(true);
 				real.grow(100 + first / 1_000);
 				source.pause(false);
 			}
-
 			assertThat(begun.await(1, TimeUnit.MINUTES)).isTrue();
 		}
 		finally {
 			end.release(tasks);
 		}
+
 		assertThat(IntStream.range(0, tasks).map(calls::get).distinct()).containsExactly(1);
+		assertThat(early).isEmpty();
+	}
+
+	private void open(int slots, int keys, boolean hasTenants) {
+		this.dispatcher = new Dispatcher<>(slots, 300, this.workers::add, this::run, () -> this.lowMarks++,
+				(keys > 0) ? orderBy((task) -> (task >= 0) ? task % keys : null) : null, null, scoping(hasTenants));
+		this.dispatcher.allowRuns((task) -> true);
+		if (hasTenants) {
+			this.dispatcher.gate().add(new SilentTenants<>(this.dispatcher, (task) -> true, () -> 0));
+		}
+		this.queue = this.dispatcher.open(-1);
+	}
+
+	private static Scoping<Integer> scoping(boolean hasTenants) {
+		return hasTenants ? new Scoping<>((task) -> Scope.ofTenant(String.valueOf(task % 5)), true, () -> 0) : null;
+	}
+
+	private TaskOrder<Integer> orderBy(Function<Integer, Object> keys) {
+		return new TaskOrder<>() {
+
+			@Override
+			public Object keyOf(Integer task) {
+				return keys.apply(task);
+			}
+
+			@Override
+			public boolean isFinished(Integer task) {
+				return RunTests.this.finished.contains(task);
+			}
+
+		};
 	}
 
 	private boolean run(int task, int slot) {
 		this.ran.add(task);
-		this.waiting.add(this.dispatcher.waiting());
-		this.clock.advance(this.taskTime);
 		this.during.getOrDefault(task, () -> {
 		}).run();
-		return task != this.asynchronous;
+		this.finished.add(task);
+		return !(this.isAsynchronous.test(task) && this.keptSlots.add(slot));
 	}
 
 	private void submitAndWork() {

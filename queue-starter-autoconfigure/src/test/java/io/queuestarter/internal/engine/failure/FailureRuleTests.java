@@ -13,7 +13,7 @@ import io.queuestarter.internal.engine.failure.AttemptFailure.Kind;
 import io.queuestarter.internal.engine.failure.Decision.Action;
 import io.queuestarter.internal.engine.failure.Decision.Count;
 import io.queuestarter.internal.engine.failure.Evidence.State;
-import io.queuestarter.internal.engine.outage.Scope;
+import io.queuestarter.internal.engine.gate.Scope;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -55,7 +55,7 @@ class FailureRuleTests {
 			Count count, String reason) {
 		Decision decision = decide(kind,
 				new RecordHistory(faults, outages, Duration.ofMinutes(minutes), Duration.ZERO, false, false),
-				new Evidence(service, Scope.LANE, null, Duration.ZERO, null));
+				new Evidence(service, Scope.Kind.LANE, null, Duration.ZERO, null));
 
 		assertThat(decision).extracting(Decision::action, Decision::count).containsExactly(result, count);
 		assertThat(decision.reason()).contains(reason);
@@ -71,7 +71,7 @@ class FailureRuleTests {
 			""")
 	void queuePausesInsteadIfTheOtherRecordsFailToo(Kind kind, int minutes, Action result) {
 		assertThat(decide(kind, atItsLimit(false),
-				new Evidence(State.WELL, Scope.LANE, null, Duration.ofMinutes(minutes), null))
+				new Evidence(State.WELL, Scope.Kind.LANE, null, Duration.ofMinutes(minutes), null))
 			.action()).isEqualTo(result);
 	}
 
@@ -87,7 +87,7 @@ class FailureRuleTests {
 			TIMEOUT       | LANE        | OVERLOAD             | true
 			TIMEOUT       | LANE        | TASK                 | false
 			""")
-	void limitFallsIfFewerCallsWouldHelp(Kind kind, Scope scope, TimeoutCause cause, boolean falls) {
+	void limitFallsIfFewerCallsWouldHelp(Kind kind, Scope.Kind scope, TimeoutCause cause, boolean falls) {
 		assertThat(decide(kind, atItsLimit(false), new Evidence(State.WELL, scope, cause, Duration.ZERO, null))
 			.lowersLimit()).isEqualTo(falls);
 	}
@@ -95,7 +95,7 @@ class FailureRuleTests {
 	@ParameterizedTest
 	@EnumSource
 	void failureOfAWholeBatchCountsForNoRecord(Kind kind) {
-		assertThat(decide(kind, atItsLimit(true), new Evidence(State.WELL, Scope.LANE, null, Duration.ZERO, null)))
+		assertThat(decide(kind, atItsLimit(true), new Evidence(State.WELL, Scope.Kind.LANE, null, Duration.ZERO, null)))
 			.extracting(Decision::action, Decision::count)
 			.containsExactly(Action.RETRY, Count.NO_ATTEMPT);
 	}
@@ -105,7 +105,7 @@ class FailureRuleTests {
 	void recordWithoutADeadLetterTopicIsKept(Kind kind) {
 		Decision decision = RULE.decide(
 				new AttemptFailure(kind, DeadLetterReason.RETRIES_EXHAUSTED, new Exception(), null, false, false),
-				atItsLimit(false), new Evidence(State.WELL, Scope.LANE, null, Duration.ZERO, null), false);
+				atItsLimit(false), new Evidence(State.WELL, Scope.Kind.LANE, null, Duration.ZERO, null), false);
 
 		assertThat(decision.action()).isEqualTo(Action.KEEP);
 	}
@@ -144,7 +144,7 @@ class FailureRuleTests {
 			.decide(new AttemptFailure(kind, DeadLetterReason.RETRIES_EXHAUSTED, new Exception(), null, false, false),
 					new RecordHistory(failures, failures, Duration.ofMinutes(minutes), Duration.ZERO,
 							set.equals("merged"), false),
-					new Evidence(State.WELL, Scope.LANE, null, Duration.ZERO, null), true);
+					new Evidence(State.WELL, Scope.Kind.LANE, null, Duration.ZERO, null), true);
 
 		assertThat(decision.action()).isEqualTo(result);
 		assertThat(decision.reason()).contains(reason);
@@ -160,7 +160,7 @@ class FailureRuleTests {
 		assertThat(rule
 			.decide(new AttemptFailure(Kind.TIMEOUT, DeadLetterReason.TIMEOUT, new Exception(), null, true, false),
 					new RecordHistory(0, 20, Duration.ofMinutes(minutes), Duration.ZERO, false, false),
-					new Evidence(State.WELL, Scope.LANE, null, Duration.ZERO, null), true)
+					new Evidence(State.WELL, Scope.Kind.LANE, null, Duration.ZERO, null), true)
 			.action()).isEqualTo(result);
 	}
 

@@ -122,20 +122,20 @@ class CircuitsTests {
 		long before = now();
 		fail(circuit, 50, true);
 
-		assertThat(circuit.pauseOfAll().tryAcquire()).isFalse();
+		assertThat(start(circuit)).isFalse();
 		this.clock.advance(Duration.ofSeconds(1));
-		assertThat(circuit.pauseOfAll().tryAcquire()).isTrue();
-		assertThat(circuit.pauseOfAll().tryAcquire()).isFalse();
+		assertThat(start(circuit)).isTrue();
+		assertThat(start(circuit)).isFalse();
 		long hanging = now();
 		this.clock.advance(Duration.ofSeconds(1));
-		assertThat(circuit.pauseOfAll().tryAcquire()).as("although the first has not ended").isTrue();
+		assertThat(start(circuit)).as("although the first has not ended").isTrue();
 		circuit.succeeded(null, before - 1, now());
 		assertThat(circuit.isPaused()).as("it began before the pause").isTrue();
 
 		circuit.succeeded(null, hanging, now());
 
 		assertThat(circuit.isPaused()).isFalse();
-		assertThat(circuit.pauseOfAll().tryAcquire()).isTrue();
+		assertThat(start(circuit)).isTrue();
 		assertThat(circuit.state()).isEqualTo(new CircuitState("orders", false, null, null));
 		assertThat(output).contains("Queue 'orders' resumed after a pause of 2 s");
 	}
@@ -166,7 +166,7 @@ class CircuitsTests {
 		this.registry.circuitBreaker("orders").transitionToForcedOpenState();
 		this.clock.advance(Duration.ofSeconds(5));
 
-		assertThat(circuit.pauseOfAll().tryAcquire()).isFalse();
+		assertThat(start(circuit)).isFalse();
 		circuit.succeeded(null, now(), now());
 
 		assertThat(circuit.isPaused()).isTrue();
@@ -209,8 +209,8 @@ class CircuitsTests {
 		Circuits circuits = circuits("provider");
 		this.registry.circuitBreaker("orders.visa").transitionToOpenState();
 
-		assertThat(circuits.of(record("visa")).pauseOfAll().tryAcquire()).isFalse();
-		assertThat(circuits.of(record("mastercard")).pauseOfAll().tryAcquire()).isTrue();
+		assertThat(start(circuits.of(record("visa")))).isFalse();
+		assertThat(start(circuits.of(record("mastercard")))).isTrue();
 		assertThat(circuits.of(record("visa"))).isSameAs(circuits.of(record("visa")));
 		assertThat(circuits.of(record(null))).isSameAs(circuits.of(null));
 		assertThat(circuits.isPaused()).as("intake goes on").isFalse();
@@ -265,7 +265,7 @@ class CircuitsTests {
 		});
 
 		assertThat(circuits.of(record("visa"))).isNotNull()
-			.extracting((circuit) -> circuit.pauseOfAll().tryAcquire())
+			.extracting((circuit) -> start(circuit))
 			.isEqualTo(true);
 	}
 
@@ -360,6 +360,20 @@ class CircuitsTests {
 			record.headers().add("provider", provider.getBytes(StandardCharsets.UTF_8));
 		}
 		return record;
+	}
+
+	/** Starts a record, if it may run or be the trial. */
+	private static boolean start(Circuit circuit) {
+		OutagePause pause = circuit.pauseOfAll();
+		if (!pause.followBreaker()) {
+			return true;
+		}
+		boolean isTrial = pause.isTrialDue();
+		if (isTrial) {
+			pause.trialStarted();
+			pause.noteLasting();
+		}
+		return isTrial;
 	}
 
 }

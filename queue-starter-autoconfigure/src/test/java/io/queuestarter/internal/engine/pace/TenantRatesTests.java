@@ -15,7 +15,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.QueueTenantRate;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
-import io.queuestarter.internal.engine.dispatch.Tenancy;
+import io.queuestarter.internal.engine.dispatch.Scoping;
+import io.queuestarter.internal.engine.gate.Scope;
 import io.queuestarter.internal.engine.ledger.Digests;
 import io.queuestarter.test.ManualClock;
 
@@ -178,7 +179,7 @@ class TenantRatesTests {
 	private void create(Double setting, QueueTenantRate bean) {
 		this.rates = new TenantRates("hooks", setting, bean, this.threads::add, () -> 1, this.clock);
 		this.rates.add(new Dispatcher<String>(1, 0, Runnable::run, (task, slot) -> true, () -> {
-		}, null, null, new Tenancy<>((task) -> task, 1, null, this.clock::nanoTime)));
+		}, null, null, new Scoping<>(Scope::ofTenant, true, this.clock::nanoTime)));
 	}
 
 	private void pass(long millis) {
@@ -192,7 +193,7 @@ class TenantRatesTests {
 		TenantBudget budget = this.rates.activate(tenant, this.clock.nanoTime());
 		budget.fullName = name;
 		return new TenantPace(this.rates.rateOf(tenant, budget),
-				this.rates.holdOf(tenant, budget, false, this.clock.nanoTime()));
+				this.rates.holdOf(tenant, budget, false, (known) -> known.hasToken(this.clock.nanoTime())));
 	}
 
 }

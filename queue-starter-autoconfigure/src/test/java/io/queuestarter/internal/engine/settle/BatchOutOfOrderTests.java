@@ -29,6 +29,7 @@ import io.queuestarter.internal.engine.handler.BatchOrder;
 import io.queuestarter.internal.engine.handler.decode.PartDecoder;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
 import io.queuestarter.internal.engine.journal.RecordJournal;
+import io.queuestarter.internal.engine.limit.LaneLimits;
 import io.queuestarter.internal.engine.waiting.ParkedRecords;
 import io.queuestarter.internal.engine.waiting.Routes;
 import io.queuestarter.internal.engine.waiting.SideTopics;
@@ -76,7 +77,7 @@ class BatchOutOfOrderTests {
 				new Routes(new SideTopics(null, (topic) -> true), "{topic}-dlq"), (delivery, failure, destination) -> {
 					throw new OutOfMemoryError("test");
 				}, this.dispatcher, new ConcurrencyLimit(this.dispatcher, false, 0),
-				new ParkedRecords(this.timer, this.dispatcher, this.clock), stuckHandlers,
+				new ParkedRecords(this.timer, this.dispatcher, new LaneLimits(this.dispatcher, Trust.circuits(), this.clock), this.clock), stuckHandlers,
 				new Outcomes(List.of(), new RecordJournal()), this.clock, (error) -> this.dispatcher.stop());
 		Duration timeout = Duration.ofSeconds(30);
 		this.runner = new BatchHandlerRunner(

@@ -47,12 +47,12 @@ class HangingServiceTests {
 		List<Attempt> attempts = this.lane.start(count);
 		this.lane.timeOut();
 		this.lane.pass(Duration.ofSeconds(1));
-		assertThat(this.lane.parkedRecords.retrySlots().manyHangSince() != null).isEqualTo(count == 8);
+		assertThat(this.lane.parkedRecords.limits().hanging().manyHangSince() != null).isEqualTo(count == 8);
 
 		ManualLane.running(attempts.getFirst().delivery()).ack();
 		this.lane.pass(Duration.ofSeconds(1));
 
-		assertThat(this.lane.parkedRecords.retrySlots().manyHangSince()).isNull();
+		assertThat(this.lane.parkedRecords.limits().hanging().manyHangSince()).isNull();
 	}
 
 	private void hangFor(int minutes) {

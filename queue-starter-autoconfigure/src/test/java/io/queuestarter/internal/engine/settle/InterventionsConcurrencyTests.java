@@ -37,6 +37,7 @@ import io.queuestarter.internal.engine.failure.ExceptionTypes;
 import io.queuestarter.internal.engine.failure.FailureRule;
 import io.queuestarter.internal.engine.failure.Holding;
 import io.queuestarter.internal.engine.journal.RecordJournal;
+import io.queuestarter.internal.engine.limit.LaneLimits;
 import io.queuestarter.internal.engine.waiting.ParkedRecords;
 import io.queuestarter.internal.engine.waiting.Routes;
 import io.queuestarter.internal.engine.waiting.SideTopics;
@@ -86,7 +87,7 @@ class InterventionsConcurrencyTests {
 				new Routes(new SideTopics(null, (topic) -> true), "{topic}-dlq"),
 				(delivery, failure, destination) -> write(delivery), dispatcher,
 				new ConcurrencyLimit(dispatcher, false, 0),
-				new ParkedRecords(this.timer, dispatcher, TimeSource.SYSTEM),
+				new ParkedRecords(this.timer, dispatcher, new LaneLimits(dispatcher, Trust.circuits(), TimeSource.SYSTEM), TimeSource.SYSTEM),
 				new StuckHandlers(dispatcher, Duration.ofDays(1), 1, TimeSource.SYSTEM),
 				new Outcomes(List.of(), new RecordJournal()), TimeSource.SYSTEM,
 				(error) -> this.fault.set("fatal: " + error));

@@ -38,7 +38,7 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.PartitionTasks;
 import io.queuestarter.internal.engine.delivery.range.Progress;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
-import io.queuestarter.internal.engine.dispatch.Tenancy;
+import io.queuestarter.internal.engine.dispatch.Scoping;
 import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
 import io.queuestarter.internal.engine.failure.ExceptionTypes;
 import io.queuestarter.internal.engine.failure.FailureRule;
@@ -48,6 +48,7 @@ import io.queuestarter.internal.engine.journal.RecordJournal;
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
+import io.queuestarter.internal.engine.limit.LaneLimits;
 import io.queuestarter.internal.engine.outage.Circuit;
 import io.queuestarter.internal.engine.outage.Circuits;
 import io.queuestarter.internal.engine.outage.OutageSettings;
@@ -108,11 +109,11 @@ final class ManualLane implements CopyWriter {
 		this.options = Set.of(options);
 		DeliveryOrder order = DeliveryOrder.of(has(Option.ORDERED) ? Ordering.KEY : Ordering.UNORDERED);
 		this.dispatcher = new Dispatcher<>(slots, 0, Runnable::run, this::run, () -> {
-		}, order, null, has(Option.TENANTS) ? new Tenancy<>(Delivery::tenant, slots, null, () -> 0) : null);
+		}, order, null, new Scoping<>(Delivery::scope, has(Option.TENANTS), () -> 0));
 		this.circuits = new Circuits(
 				new OutageSettings("orders", "provider", null, !has(Option.NO_PAUSES), true, false, false, true),
 				CircuitBreakerRegistry.ofDefaults(), null, this.clock);
-		this.parkedRecords = new ParkedRecords(this.timer, this.dispatcher, this.clock);
+		this.parkedRecords = new ParkedRecords(this.timer, this.dispatcher, new LaneLimits(this.dispatcher, this.circuits, this.clock), this.clock);
 		this.stuckHandlers = new StuckHandlers(this.dispatcher, Duration.ofSeconds(5), 1, this.clock);
 		// The detector has its own clock, because it would take each leap for a freeze.
 		this.startCheck = new StartCheck(this.dispatcher, this.circuits, this.parkedRecords, this.stuckHandlers, order,
@@ -174,6 +175,7 @@ final class ManualLane implements CopyWriter {
 		if (values.get("tenant") != null) {
 			delivery.tenant(values.get("tenant"), true);
 		}
+		delivery.circuitKey(this.circuits.of(record).key());
 		delivery.queue().submit(delivery);
 		return delivery;
 	}

@@ -114,7 +114,7 @@ class OutagePauseTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "filtered, IN_FLIGHT", "unreadable, IN_FLIGHT", "rejected, WAITING" })
+	@CsvSource({ "filtered, IN_FLIGHT", "unreadable, IN_FLIGHT", "rejected, QUEUED" })
 	void trialThatCallsNoServiceIsFollowedByAnotherAtOnce(String result, DeliveryState ofOther) {
 		this.lane.start().handled();
 		this.lane.circuit().pauseOfAll().pause(DOWN);
@@ -128,6 +128,7 @@ class OutagePauseTests {
 		}
 
 		assertThat(other.state()).isEqualTo(ofOther);
+		assertThat(other.waitsFor()).isEqualTo((ofOther == DeliveryState.QUEUED) ? WaitReason.OUTAGE : null);
 		assertThat(this.lane.circuit().isPaused()).isTrue();
 	}
 

@@ -34,6 +34,7 @@ import io.queuestarter.internal.engine.failure.ExceptionTypes;
 import io.queuestarter.internal.engine.failure.FailureRule;
 import io.queuestarter.internal.engine.failure.Holding;
 import io.queuestarter.internal.engine.journal.RecordJournal;
+import io.queuestarter.internal.engine.limit.LaneLimits;
 import io.queuestarter.internal.engine.waiting.ParkedRecords;
 import io.queuestarter.internal.engine.waiting.Routes;
 import io.queuestarter.internal.engine.waiting.SideTopics;
@@ -79,7 +80,7 @@ class SettlerConcurrencyTests {
 				new Backoff(Duration.ofDays(1), 1, Duration.ofDays(1), 1, () -> 1),
 				new Routes(new SideTopics(null, (topic) -> true), "{topic}-dlq"),
 				(delivery, failure, destination) -> this.parked.incrementAndGet(), dispatcher,
-				new ConcurrencyLimit(dispatcher, false, 0), new ParkedRecords(this.timer, dispatcher, this.clock),
+				new ConcurrencyLimit(dispatcher, false, 0), new ParkedRecords(this.timer, dispatcher, new LaneLimits(dispatcher, Trust.circuits(), this.clock), this.clock),
 				new StuckHandlers(dispatcher, Duration.ofDays(1), 1, this.clock), this.outcomes, this.clock,
 				(error) -> {
 				});

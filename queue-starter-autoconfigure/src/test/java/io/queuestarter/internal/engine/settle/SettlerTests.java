@@ -53,6 +53,7 @@ import io.queuestarter.internal.engine.handler.HandlerRunner;
 import io.queuestarter.internal.engine.handler.decode.PartDecoder;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
 import io.queuestarter.internal.engine.journal.RecordJournal;
+import io.queuestarter.internal.engine.limit.LaneLimits;
 import io.queuestarter.internal.engine.outage.Circuits;
 import io.queuestarter.internal.engine.outage.OutageSettings;
 import io.queuestarter.internal.engine.room.PartitionUnblocker;
@@ -1014,7 +1015,7 @@ class SettlerTests {
 		SideTopics sideTopics = new SideTopics("{topic}-side", "orders"::equals);
 		sideTopics.markExisting("orders", 1);
 		Routes routes = new Routes(sideTopics, (deadLetters != null) ? "{topic}-dlq" : null);
-		this.parkedRecords = new ParkedRecords(this.timer, this.dispatcher, this.clock);
+		this.parkedRecords = new ParkedRecords(this.timer, this.dispatcher, new LaneLimits(this.dispatcher, this.circuits, this.clock), this.clock);
 		this.routes = routes;
 		return new Settler("orders", new FailureRule(3, Duration.ofHours(1), this.exceptions, Holding.OFF), backoff,
 				routes, (deadLetters != null) ? deadLetters : (delivery, failure, destination) -> {

@@ -3,12 +3,10 @@ package io.queuestarter.internal.engine.waiting;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -16,13 +14,10 @@ import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
-import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
-import io.queuestarter.internal.engine.outage.Circuit;
-import io.queuestarter.internal.engine.outage.Circuits;
-import io.queuestarter.internal.engine.outage.OutageSettings;
-import io.queuestarter.test.ManualClock;
+import io.queuestarter.internal.engine.limit.LaneLimits;
 import io.queuestarter.testkit.Records;
+import io.queuestarter.testkit.Trust;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -58,7 +53,7 @@ class ParkedRecordsTests {
 
 	};
 
-	private final ParkedRecords parkedRecords = new ParkedRecords(this.timer, this.dispatcher, TimeSource.SYSTEM);
+	private final ParkedRecords parkedRecords = new ParkedRecords(this.timer, this.dispatcher, new LaneLimits(this.dispatcher, Trust.circuits(), TimeSource.SYSTEM), TimeSource.SYSTEM);
 
 	@AfterEach
 	void endTimer() {
@@ -120,42 +115,6 @@ class ParkedRecordsTests {
 		assertThat(this.scheduled).hasSize(2);
 		assertThat(this.scheduled.get(1).isCancelled()).isTrue();
 		assertThat(this.parkedRecords.waiting()).isZero();
-	}
-
-	@Test
-	void trialDuringAnOutageIsOfAPartitionThatIsNotPaused() {
-		CircuitBreakerRegistry breakers = CircuitBreakerRegistry.ofDefaults();
-		breakers.circuitBreaker("down").transitionToOpenState();
-		ManualClock clock = new ManualClock();
-		Circuit circuit = new Circuits(new OutageSettings("down", null), breakers, null, clock).of(null);
-		PartitionRange paused = Records.range(this.dispatcher);
-		paused.queues().pause(true);
-		hold(this.delivery, circuit);
-		for (int offset = 0; offset < 3; offset++) {
-			hold(paused.admit(Records.record(Records.partition(1), offset, 10), RecordContext.DEFAULT, 0), circuit);
-		}
-
-		assertThat(circuit.isPaused()).isTrue();
-		clock.advance(Duration.ofSeconds(1));
-		this.parkedRecords.dispatchReady();
-		assertThat(this.delivery.state()).isEqualTo(DeliveryState.QUEUED);
-		assertThat(this.parkedRecords.inOutage().snapshot()).as("what give-up takes").containsExactly(this.delivery);
-	}
-
-	@Test
-	void circuitIsForgottenAfterItsPause() {
-		hold(this.delivery, new Circuits(new OutageSettings("up", null), CircuitBreakerRegistry.ofDefaults(), null,
-				new ManualClock())
-			.of(null));
-
-		this.parkedRecords.dispatchReady();
-
-		assertThat(this.parkedRecords).extracting("inOutage.held").isEqualTo(Map.of());
-	}
-
-	private void hold(Delivery held, Circuit circuit) {
-		held.move(DeliveryState.QUEUED, DeliveryState.WAITING);
-		this.parkedRecords.inOutage().hold(held, circuit.pauseOfAll());
 	}
 
 	private void assertNothingWaits() {

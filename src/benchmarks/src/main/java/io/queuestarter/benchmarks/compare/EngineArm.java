@@ -115,8 +115,7 @@ final class EngineArm implements Arm {
 
 		/** As the queue's runner does, without arguments to be made. */
 		private boolean handle(Delivery delivery, int slot) {
-			Circuit circuit = this.stages.circuits().of(delivery.record());
-			circuit.pauseOf(null).tryAcquire();
+			Circuit circuit = this.stages.circuits().ofScope(delivery.scope());
 			Attempt attempt = delivery.start(this.stages.settler(), slot, TimeSource.SYSTEM, Stages.TIMEOUT, circuit);
 			if (attempt == null) {
 				return true;

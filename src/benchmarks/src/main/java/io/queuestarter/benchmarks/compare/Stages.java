@@ -25,6 +25,7 @@ import io.queuestarter.internal.engine.failure.ExceptionTypes;
 import io.queuestarter.internal.engine.failure.FailureRule;
 import io.queuestarter.internal.engine.failure.Holding;
 import io.queuestarter.internal.engine.journal.RecordJournal;
+import io.queuestarter.internal.engine.limit.LaneLimits;
 import io.queuestarter.internal.engine.outage.Circuits;
 import io.queuestarter.internal.engine.outage.OutageSettings;
 import io.queuestarter.internal.engine.settle.Outcomes;
@@ -63,10 +64,11 @@ final class Stages {
 			Runnable roomListener) {
 		this.buffer = buffer;
 		this.dispatcher = new Dispatcher<>(inFlight, buffer / 2, workers, runner, roomListener);
+		this.dispatcher.allowRuns(Delivery::isSettled);
 		FailureRule rule = new FailureRule(Handlers.ATTEMPTS, Duration.ofHours(1),
 				new ExceptionTypes(List.of(), List.of()), Holding.OFF);
 		Backoff backoff = new Backoff(Duration.ofMillis(100), 2, Duration.ofMinutes(5), 1, () -> 0.5);
-		ParkedRecords parkedRecords = new ParkedRecords(timer, this.dispatcher, TimeSource.SYSTEM);
+		ParkedRecords parkedRecords = new ParkedRecords(timer, this.dispatcher, new LaneLimits(this.dispatcher, this.circuits, TimeSource.SYSTEM), TimeSource.SYSTEM);
 		StuckHandlers stuckHandlers = new StuckHandlers(this.dispatcher, Duration.ofSeconds(5), 1, TimeSource.SYSTEM);
 		this.startCheck = new StartCheck(this.dispatcher, this.circuits, parkedRecords, stuckHandlers, null,
 				new FreezeDetector(TimeSource.SYSTEM), null, null, null);

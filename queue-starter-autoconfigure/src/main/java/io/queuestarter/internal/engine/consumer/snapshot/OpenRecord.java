@@ -21,8 +21,8 @@ import io.queuestarter.internal.engine.delivery.ErrorMessage;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.headers.RetryState;
-import io.queuestarter.internal.engine.dispatch.Obstacle;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
+import io.queuestarter.internal.engine.gate.Obstacle;
 import io.queuestarter.internal.engine.outage.Circuit;
 
 /**
@@ -77,11 +77,11 @@ public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Dur
 		}
 		Attempt attempt = delivery.attempt();
 		long nowNanos = time.nanoTime();
-		long end = delivery.waitsUntil();
-		Instant next = (delivery.state() == DeliveryState.WAITING && end != Delivery.NOT_KNOWN)
+		long end = delivery.parkedUntil();
+		Instant next = (end != Delivery.NOT_KNOWN)
 				? time.now().plusNanos(end - nowNanos) : null;
 		return new OpenRecord(record, delivery.context().lane(), millis(nowNanos - delivery.admittedNanos()),
-				delivery.state().reportedName(), waitOf(delivery),
+				(delivery.isParked() ? DeliveryState.WAITING : delivery.state()).reportedName(), waitOf(delivery),
 				(attempt != null && !attempt.hasLeft()) ? millis(attempt.elapsedNanos(nowNanos)) : null,
 				delivery.attempts(), delivery.lastError(), delivery.lastDecision(), next,
 				(attempt != null) ? () -> attempt.stack().stream().map(StackTraceElement::toString).toList() : List::of,
@@ -106,9 +106,8 @@ public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Dur
 
 	/** A failing record is a fault even if the next attempt waits for the rate. */
 	private static boolean waitsWithTenant(Delivery delivery) {
-		TaskQueue<Delivery> queue = delivery.queue();
 		String tenant = delivery.tenantOrNull();
-		if (queue == null || tenant == null) {
+		if (tenant == null) {
 			return false;
 		}
 		Circuit circuit = delivery.lastCircuit();
@@ -117,9 +116,9 @@ public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Dur
 			return true;
 		}
 		boolean waitsToStart = delivery.state() == DeliveryState.QUEUED || delivery.isParkedFor(WaitReason.RETRY)
-				|| delivery.isParkedFor(WaitReason.FETCH) || delivery.isParkedFor(WaitReason.TENANT);
-		Obstacle hold = waitsToStart ? queue.holdOfTenant(delivery) : null;
-		return hold != null && (hold != Obstacle.TENANT_RATE || !delivery.hasFailed());
+				|| delivery.isParkedFor(WaitReason.FETCH);
+		Obstacle hold = waitsToStart ? delivery.closedBy() : null;
+		return hold != null && hold.holds() && (hold != Obstacle.SCOPE_RATE || !delivery.hasFailed());
 	}
 
 	private static boolean isFollower(Delivery delivery) {

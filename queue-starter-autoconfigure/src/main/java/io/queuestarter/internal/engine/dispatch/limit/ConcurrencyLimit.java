@@ -339,8 +339,8 @@ public final class ConcurrencyLimit {
 	}
 
 	/** The {@link Limiter} of the maximum, of refusals, and of the adaptive search. */
-	public Limit byTarget() {
-		return this.lock.get(() -> new Limit(this.targetLimit.tasks(),
+	public SlotLimit byTarget() {
+		return this.lock.get(() -> new SlotLimit(this.targetLimit.tasks(),
 				(this.targetLimit.tasks() == this.maxLimit) ? LimitReason.MAX_IN_FLIGHT : this.reason));
 	}
 
@@ -348,22 +348,22 @@ public final class ConcurrencyLimit {
 	 * The {@link Limiter} of timeouts and the slow start. A limit that is far from being
 	 * reached is left out, because it would rise at once.
 	 */
-	public @Nullable Limit byOverload() {
+	public @Nullable SlotLimit byOverload() {
 		return this.lock
-			.get(() -> Optional.of(new Limit(this.overloadLimit.limit(), this.overloadLimit.reason()))
+			.get(() -> Optional.of(new SlotLimit(this.overloadLimit.limit(), this.overloadLimit.reason()))
 				.filter((own) -> this.overloadLimit.isUsed(this.dispatcher.inFlight())))
 			.orElse(null);
 	}
 
 	/** The {@link Limiter} of the heap. It starts slowly until it knows what fits. */
-	public @Nullable Limit byHeap() {
+	public @Nullable SlotLimit byHeap() {
 		HeapLimit heap = this.heapLimit;
 		int tasks = (heap != null) ? heap.tasks() : Integer.MAX_VALUE;
 		int fitting = tasksThatFitHeap();
 		if (fitting > 0) {
-			return new Limit(Math.max(tasks, fitting), LimitReason.HEAP);
+			return new SlotLimit(Math.max(tasks, fitting), LimitReason.HEAP);
 		}
-		return (2 * this.dispatcher.inFlight() >= tasks) ? new Limit(tasks, LimitReason.SLOW_START) : null;
+		return (2 * this.dispatcher.inFlight() >= tasks) ? new SlotLimit(tasks, LimitReason.SLOW_START) : null;
 	}
 
 	private void change(Runnable change) {

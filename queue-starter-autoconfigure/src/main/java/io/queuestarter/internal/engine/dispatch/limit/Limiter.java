@@ -7,6 +7,6 @@ import org.jspecify.annotations.Nullable;
 public interface Limiter {
 
 	/** Its limit and reason, or null while it is far from holding tasks back. */
-	@Nullable Limit limit();
+	@Nullable SlotLimit limit();
 
 }

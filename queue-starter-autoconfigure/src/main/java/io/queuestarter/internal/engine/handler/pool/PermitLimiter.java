@@ -6,9 +6,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
-import io.queuestarter.internal.engine.dispatch.limit.Limit;
 import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
 import io.queuestarter.internal.engine.dispatch.limit.Limiter;
+import io.queuestarter.internal.engine.dispatch.limit.SlotLimit;
 
 /**
  * Reports the permits as the limit of a lane, if over a quarter of its calls wait for
@@ -19,10 +19,10 @@ import io.queuestarter.internal.engine.dispatch.limit.Limiter;
 public record PermitLimiter(Supplier<List<Attempt>> attempts) implements Limiter {
 
 	@Override
-	public @Nullable Limit limit() {
+	public @Nullable SlotLimit limit() {
 		List<Attempt> all = this.attempts.get();
 		int waiting = (int) all.stream().filter(Attempt::isWaitingForPermit).count();
-		return (4 * waiting > all.size()) ? new Limit(all.size() - waiting, LimitReason.CONNECTION_POOL) : null;
+		return (4 * waiting > all.size()) ? new SlotLimit(all.size() - waiting, LimitReason.CONNECTION_POOL) : null;
 	}
 
 }

@@ -4,7 +4,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.function.LongSupplier;
 
 import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 import org.jspecify.annotations.Nullable;
@@ -71,12 +70,6 @@ public class ManualRuntime extends QueueRuntime {
 	public WorkerThreads workers(QueueSettings settings) {
 		return new WorkerThreads(this.workers, timer(), () -> {
 		});
-	}
-
-	/** On a clock that stands still, each handler would look quick. */
-	@Override
-	public @Nullable LongSupplier runClock() {
-		return null;
 	}
 
 	@Override

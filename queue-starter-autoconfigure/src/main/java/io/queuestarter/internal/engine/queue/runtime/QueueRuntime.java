@@ -7,7 +7,6 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
@@ -140,14 +139,6 @@ public class QueueRuntime implements AutoCloseable {
 
 	public ScheduledExecutorService timer() {
 		return this.timer;
-	}
-
-	/**
-	 * The clock that shows which handlers are so quick that a worker may take several
-	 * records at once. Null if it must take one.
-	 */
-	public @Nullable LongSupplier runClock() {
-		return this.time::nanoTime;
 	}
 
 	public FreezeDetector freezeDetector() {

@@ -200,8 +200,8 @@ public final class PartitionStatuses {
 	}
 
 	private @Nullable Instant until(Delivery delivery) {
-		long until = delivery.waitsUntil();
-		return (delivery.state() == DeliveryState.WAITING && until != Delivery.NOT_KNOWN)
+		long until = delivery.parkedUntil();
+		return (until != Delivery.NOT_KNOWN)
 				? this.now.plusNanos(until - this.nowNanos).truncatedTo(ChronoUnit.SECONDS) : null;
 	}
 

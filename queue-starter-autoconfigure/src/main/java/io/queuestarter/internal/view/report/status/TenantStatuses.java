@@ -21,7 +21,7 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
-import io.queuestarter.internal.engine.dispatch.TenantLoad;
+import io.queuestarter.internal.engine.dispatch.ShareLoad;
 import io.queuestarter.internal.engine.outage.Circuit;
 import io.queuestarter.internal.engine.pace.TenantHold;
 import io.queuestarter.internal.engine.pace.TenantPace;
@@ -184,8 +184,8 @@ public final class TenantStatuses {
 
 		LaneTallies(LaneEngine engine, long nowNanos) {
 			this.engine = engine;
-			List<TenantLoad> loads = engine.dispatcher().tenants();
-			this.isCrowded = loads.size() >= TenantLoad.MAX_IDLE_TENANTS;
+			List<ShareLoad> loads = engine.dispatcher().shares();
+			this.isCrowded = loads.size() >= ShareLoad.MAX_IDLE;
 			loads.forEach((load) -> of(load.name()).load = load);
 			engine.tenantFailures().recent(nowNanos).forEach((name, last) -> of(name).failure = last);
 		}
@@ -203,7 +203,7 @@ public final class TenantStatuses {
 
 		private final String name;
 
-		private @Nullable TenantLoad load;
+		private @Nullable ShareLoad load;
 
 		private TenantFailures.@Nullable Last failure;
 
@@ -235,7 +235,7 @@ public final class TenantStatuses {
 			if (this.oldest == null || delivery.sourceTimestamp() < this.oldest.sourceTimestamp()) {
 				this.oldest = delivery;
 			}
-			if (this.queued == null && delivery.state() == DeliveryState.QUEUED) {
+			if (this.queued == null && delivery.isQueued()) {
 				this.queued = delivery;
 			}
 			Circuit circuit = delivery.lastCircuit();

@@ -8,12 +8,10 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 
-import io.queuestarter.Ordering;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.deferred.DeferredKeys;
 import io.queuestarter.internal.engine.deferred.Deferring;
 import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.StartRequest;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
@@ -119,7 +117,7 @@ class PartitionRangesHoldingTests {
 
 	private boolean mayStart(long offset) {
 		return this.ranges
-			.admitOrPark(new StartRequest(admit(offset, KEY), null, DeliveryOrder.of(Ordering.KEY), (delivery) -> {
+			.admitOrPark(new StartRequest(admit(offset, KEY), true, (delivery) -> {
 			}));
 	}
 

@@ -8,9 +8,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.dispatch.CallGate;
-import io.queuestarter.internal.engine.dispatch.limit.Limit;
 import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
 import io.queuestarter.internal.engine.dispatch.limit.Limiter;
+import io.queuestarter.internal.engine.dispatch.limit.SlotLimit;
 
 /**
  * Knows the workers of one lane, and applies their {@link ComputeLimit} to its
@@ -91,8 +91,8 @@ public final class LaneGate implements CallGate, Limiter, AutoCloseable {
 	}
 
 	@Override
-	public @Nullable Limit limit() {
-		return isShortOfProcessors() ? new Limit(this.workers.size(), LimitReason.THROUGHPUT) : null;
+	public @Nullable SlotLimit limit() {
+		return isShortOfProcessors() ? new SlotLimit(this.workers.size(), LimitReason.THROUGHPUT) : null;
 	}
 
 	LaneSample sample(long nanos) {

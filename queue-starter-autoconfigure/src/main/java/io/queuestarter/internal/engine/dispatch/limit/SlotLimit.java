@@ -6,5 +6,5 @@ package io.queuestarter.internal.engine.dispatch.limit;
  * @param tasks number of tasks that may run
  * @param reason why it is not higher
  */
-public record Limit(int tasks, LimitReason reason) {
+public record SlotLimit(int tasks, LimitReason reason) {
 }
