@@ -77,8 +77,9 @@ class ArchitectureTests {
 
 	/** The packages of the engine. Each may use those before it. */
 	private static final List<String> ENGINE = Stream
-		.of("step", "ledger", "gate", "dispatch", "outage", "spread", "delivery", "pace", "limit", "deferred", "journal", "crash",
-				"handler", "copies", "reread", "waiting", "failure", "settle", "admission", "room", "consumer", "queue")
+		.of("step", "ledger", "gate", "dispatch", "outage", "spread", "delivery", "pace", "limit", "deferred",
+				"journal", "crash", "handler", "copies", "reread", "waiting", "failure", "settle", "admission", "room",
+				"consumer", "queue")
 		.map("internal.engine."::concat)
 		.toList();
 
@@ -181,7 +182,7 @@ class ArchitectureTests {
 				.getPackageName()
 				.contains("engine.delivery")
 					&& (access.getTargetOwner().getSimpleName() + "." + access.getName()).matches(
-							"(Delivery|DeliveryHistory|PolledRecord).(<init>|claim|clear|sequence)|Attempt.<init>|PartitionRange.(settled|released)")));
+							"(Delivery|PolledRecord).(<init>|claim|clear|sequence)|Attempt.<init>|PartitionRange.(settled|released)")));
 
 	/** The application calls {@code QueueSchedule}, outside of any queue. */
 	@ArchTest

@@ -112,7 +112,7 @@ class LargeFailingRecordsBrokerTests {
 	}
 
 	private static boolean isDroppedFirst(Delivery record) {
-		return record.isDropped() && record.hasFailed();
+		return record.polled().isDropped() && record.hasFailed();
 	}
 
 	static class Accounts {

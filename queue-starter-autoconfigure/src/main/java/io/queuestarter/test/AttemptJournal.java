@@ -60,7 +60,7 @@ final class AttemptJournal implements AttemptObserver {
 	}
 
 	void superseded(Delivery delivery) {
-		this.superseded.add(key(delivery.source(), delivery.sourceOffset()));
+		this.superseded.add(key(delivery.source(), delivery.polled().sourceOffset()));
 	}
 
 	boolean isSuperseded(TopicPartition partition, long offset) {

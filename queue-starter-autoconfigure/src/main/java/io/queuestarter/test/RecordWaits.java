@@ -97,7 +97,7 @@ final class RecordWaits {
 		return unsettled.stream()
 			.filter((earlier) -> waiting.waitsFor() == WaitReason.KEY && earlier.offset() < waiting.offset()
 					&& earlier.range().partition().equals(waiting.range().partition())
-					&& (!isByKey || Objects.equals(earlier.orderKey(), waiting.orderKey())))
+					&& (!isByKey || Objects.equals(earlier.polled().orderKey(), waiting.polled().orderKey())))
 			.min(Comparator.comparingLong(Delivery::offset));
 	}
 
@@ -106,15 +106,15 @@ final class RecordWaits {
 	}
 
 	private static String stateOf(Delivery delivery, Queue queue) {
-		String error = delivery.lastError();
+		String error = delivery.failures().lastError();
 		return "waits for " + awaitedBy(delivery, queue) + ((error != null) ? ", after " + error : "")
-				+ (FailureRule.HOLDS_KEY.equals(delivery.lastDecision()) ? WHY_HELD : "");
+				+ (FailureRule.HOLDS_KEY.equals(delivery.failures().lastDecision()) ? WHY_HELD : "");
 	}
 
 	/** The reasons for operators do not tell the holds of a tenant apart. */
 	private static String awaitedBy(Delivery delivery, Queue queue) {
 		WaitReason reason = OpenRecord.waitOf(delivery);
-		if (reason != WaitReason.TENANT && !delivery.isHeldForTenant()) {
+		if (reason != WaitReason.TENANT && !delivery.waits().isHeldForTenant()) {
 			return (reason != null) ? reason.text() : "the result of its handler";
 		}
 		TenantPace pace = queue.engines().get(delivery.context().index()).paceOf(delivery.tenant());

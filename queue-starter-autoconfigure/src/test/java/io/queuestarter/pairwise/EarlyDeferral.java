@@ -35,8 +35,8 @@ final class EarlyDeferral {
 		codec.limitTo(Math.min(metadataLimit, AckedSetCodec.MAX_LENGTH));
 		Map<Object, List<Delivery>> byKey = new LinkedHashMap<>();
 		queue.records().forEach((open) -> open.forEach((delivery) -> {
-			if (delivery.isDeferrable() && !delivery.isInBacklog() && !delivery.isEnded()) {
-				byKey.computeIfAbsent(delivery.orderKey(), (key) -> new ArrayList<>()).add(delivery);
+			if (delivery.order().isDeferrable() && !delivery.isInBacklog() && !delivery.isEnded()) {
+				byKey.computeIfAbsent(delivery.polled().orderKey(), (key) -> new ArrayList<>()).add(delivery);
 			}
 		}));
 		int deferred = 0;
@@ -53,8 +53,8 @@ final class EarlyDeferral {
 			if (records.size() >= MIN_RECORDS && !range.ranges().isRevoked() && !range.suspects().exist()
 					&& range.ledger().restoredRangesAhead() == 0
 					&& range.backlogs().size() < Math.min(64, codec.maxKeys())
-					&& !DeferredKeys.of(range).obstacles().hasFinishedOutOfTurn(records.get(0))) {
-				DeferredKeys.of(range).defer(Set.of(DeliveryOrder.digestOf(records.get(0))));
+					&& !((DeferredKeys) range.backlogs()).obstacles().hasFinishedOutOfTurn(records.get(0))) {
+				((DeferredKeys) range.backlogs()).defer(Set.of(DeliveryOrder.digestOf(records.get(0))));
 				deferred++;
 			}
 		}

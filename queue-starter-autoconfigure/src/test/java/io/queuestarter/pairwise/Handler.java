@@ -337,12 +337,13 @@ final class Handler {
 
 		/** A call that ignores its interrupt keeps its slot for some time. */
 		boolean hasFreedItsSlot() {
-			return isOver() && (this.attempt.hasLeft() || this.attempt.isSlotClaimed() || this.instance.isGone);
+			return isOver() && (this.attempt.cancellation().hasLeft() || this.attempt.hold().isSlotClaimed()
+					|| this.instance.isGone);
 		}
 
 		/** Only a crash ends a call that ignores its interrupt. */
 		boolean hasReturned() {
-			return (isOver() && this.attempt.hasLeft()) || this.instance.member.isDead;
+			return (isOver() && this.attempt.cancellation().hasLeft()) || this.instance.member.isDead;
 		}
 
 		boolean isOver() {

@@ -155,7 +155,7 @@ final class Instance {
 				return shares;
 			}
 
-			};
+		};
 		this.runtime.setTenantRate(() -> world.tenantRate);
 		this.queue = this.queues.prepare(new Queue(world.settings, World.GROUP, world.sources,
 				new ConsumerOverrides(null, Map.of()), this.runtime));

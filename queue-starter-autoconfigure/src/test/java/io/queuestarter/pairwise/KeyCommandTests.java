@@ -307,7 +307,7 @@ class KeyCommandTests {
 		this.world.run(10_000);
 		List<Delivery> held = new ArrayList<>();
 		owner().queue.records().forEach((records) -> records.forEach(held::add));
-		assertThat(held.stream().anyMatch(Delivery::isDropped)).isEqualTo(state.equals("dropped"));
+		assertThat(held.stream().anyMatch((each) -> each.polled().isDropped())).isEqualTo(state.equals("dropped"));
 		assertThat(held.stream().anyMatch(Delivery::isInBacklog)).isEqualTo(state.equals("deferred"));
 		assertThat(owner().queue.figures().isPausedByOutage()).isEqualTo(state.equals("outage"));
 		this.account.stream().skip(1).forEach((trip) -> trip.starts.clear());

@@ -83,7 +83,7 @@ class KeyMemoryTests {
 		for (int look = 0; look < 30; look++) {
 			world.run(100);
 			world.instances.get(0).queue.records()
-				.forEach((open) -> open.forEach((delivery) -> assertThat(delivery.isDropped()).isFalse()));
+				.forEach((open) -> open.forEach((delivery) -> assertThat(delivery.polled().isDropped()).isFalse()));
 		}
 		assertThat(Ledgers.deferred(world)).hasSize(keys);
 	}
@@ -122,7 +122,7 @@ class KeyMemoryTests {
 		for (int second = 0; second < 5; second++) {
 			world.run(1_000);
 			world.instances.get(0).queue.records()
-				.forEach((open) -> open.forEach((delivery) -> assertThat(delivery.isDropped()).isFalse()));
+				.forEach((open) -> open.forEach((delivery) -> assertThat(delivery.polled().isDropped()).isFalse()));
 		}
 	}
 

@@ -184,7 +184,7 @@ class LargeFailingRecordsTests {
 		List<Trip> failing = new ArrayList<>(sendFailing(100, 3, (trip, number) -> trip.isPoison = number < 100));
 		awaitHealthy(1_000, 20_000);
 		this.world.run(3_000);
-		List<Delivery> dropped = firstRecords().stream().filter(Delivery::isDropped).toList();
+		List<Delivery> dropped = firstRecords().stream().filter((each) -> each.polled().isDropped()).toList();
 		assertThat(dropped).hasSizeGreaterThan(50);
 		switch (event) {
 			case "pause" -> {
@@ -217,7 +217,7 @@ class LargeFailingRecordsTests {
 		failing.forEach((trip) -> trip.millis = 30_000);
 		this.world.run(7_000);
 		Trip waiting = failing.get((int) firstRecords().stream()
-			.filter(Delivery::isDropped)
+			.filter((each) -> each.polled().isDropped())
 			.mapToLong(Delivery::offset)
 			.max()
 			.orElseThrow());
@@ -232,9 +232,10 @@ class LargeFailingRecordsTests {
 		List<Trip> failing = sendFailing(40, 2, (trip, number) -> trip.isPoison = number < 40);
 		awaitHealthy(100, 5_000);
 		this.world.run(20_000);
-		List<Delivery> dropped = firstRecords().stream().filter(Delivery::isDropped).toList();
+		List<Delivery> dropped = firstRecords().stream().filter((each) -> each.polled().isDropped()).toList();
 		assertThat(dropped).hasSizeGreaterThan(4)
-			.allMatch((first) -> first.lastError().contains("IllegalStateException") && first.lastMessage() != null);
+			.allMatch((first) -> first.failures().lastError().contains("IllegalStateException")
+					&& first.failures().lastMessage() != null);
 		assertThat(this.world.instances.get(0).queue.figures().keys().failing()).isEqualTo(40);
 		List<Trip> firsts = dropped.stream().map((first) -> failing.get((int) first.offset())).toList();
 		List<Trip> seconds = dropped.stream().map((first) -> failing.get((int) first.offset() + 40)).toList();

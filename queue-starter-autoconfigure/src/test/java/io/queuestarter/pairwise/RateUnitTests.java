@@ -118,7 +118,7 @@ class RateUnitTests {
 			trip.cost = "200";
 		});
 		world.run(5_000);
-		assertThat(world.instances.getFirst().queue.records().getFirst().find(50).isDropped()).isTrue();
+		assertThat(world.instances.getFirst().queue.records().getFirst().find(50).polled().isDropped()).isTrue();
 
 		world.operator.resume("test");
 		world.finish(MINUTE);

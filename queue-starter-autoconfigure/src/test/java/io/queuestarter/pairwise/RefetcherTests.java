@@ -38,7 +38,7 @@ class RefetcherTests {
 		this.world.operator.pause("test");
 		this.trips = send(100);
 		this.world.run(5_000);
-		assertThat(this.queue.records().get(0).find(50).isDropped()).isTrue();
+		assertThat(this.queue.records().get(0).find(50).polled().isDropped()).isTrue();
 	}
 
 	private List<Trip> send(int count) {

@@ -81,7 +81,7 @@ class RemoteTierTests {
 			trip.bytes = 10_000;
 		});
 		this.world.run(5_000);
-		assertThat(this.world.instances.get(0).queue.records().get(0).find(50).isDropped()).isTrue();
+		assertThat(this.world.instances.get(0).queue.records().get(0).find(50).polled().isDropped()).isTrue();
 		moveAll();
 
 		this.world.operator.resume("test");

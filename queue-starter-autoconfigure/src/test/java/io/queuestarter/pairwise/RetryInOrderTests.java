@@ -140,7 +140,8 @@ class RetryInOrderTests {
 
 	private void retry(Trip trip, WaitReason expected) {
 		Delivery delivery = open().stream()
-			.filter((each) -> ((each.copiedFrom() != null) ? each.copiedFrom().offset() : each.offset()) == trip.offset)
+			.filter((each) -> ((each.polled().copiedFrom() != null) ? each.polled().copiedFrom().offset()
+					: each.offset()) == trip.offset)
 			.findAny()
 			.orElseThrow();
 		assertThat(delivery.waitsFor()).isEqualTo(expected);

@@ -60,7 +60,7 @@ final class SlowDecoding extends ByteArrayDeserializer {
 			List<Handler.Run> runs = this.instance.queue.figures()
 				.attempts()
 				.stream()
-				.filter((attempt) -> attempt.worker() == worker)
+				.filter((attempt) -> attempt.cancellation().worker() == worker)
 				.map((attempt) -> new Handler.Run(this.world.tripOf(attempt.record().value()), asSent(attempt), attempt,
 						this.instance, this.world.millis()))
 				.sorted(Comparator.comparingLong((Handler.Run run) -> run.trip().due)

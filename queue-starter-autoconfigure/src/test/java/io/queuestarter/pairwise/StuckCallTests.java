@@ -171,7 +171,7 @@ class StuckCallTests {
 			trip.hangs = true;
 		});
 		this.world.run(5_000);
-		unfinished().get(0).attempt().awaitAcknowledgment();
+		unfinished().get(0).attempt().hold().awaitAcknowledgment();
 
 		this.world.run(55_000);
 

@@ -36,7 +36,7 @@ final class SupersedingRules {
 			return;
 		}
 		Trip trip = this.world
-			.tripOf(this.world.kafka.log(delivery.source()).get((int) delivery.sourceOffset()).value());
+			.tripOf(this.world.kafka.log(delivery.source()).get((int) delivery.polled().sourceOffset()).value());
 		this.world.history.add(trip, "is superseded");
 		if (this.world.isWatched) {
 			this.rules.require(this.world.trips.stream().anyMatch((newer) -> maySupersede(newer, trip)),
@@ -61,11 +61,12 @@ final class SupersedingRules {
 			Trip trip = run.trip();
 			this.rules.require(trip.key == null || keys.add(this.rules.orderKey(trip)),
 					"Newest wins: a batch has the key of %s twice", trip);
-			if (run.attempt().delivery().isPlain() && run.started() == this.world.millis()) {
+			if (run.attempt().delivery().order().isPlain() && run.started() == this.world.millis()) {
 				run.instance().queue.records().forEach((records) -> records.forEach((other) -> {
-					boolean waits = other.isPlain() && other.state() == DeliveryState.QUEUED && other.record() != null
-							&& other.range() == run.attempt().delivery().range()
-							&& other.admittedNanos() < run.attempt().startedNanos() - 1_000_000 * this.world.step;
+					boolean waits = other.order().isPlain() && other.state() == DeliveryState.QUEUED
+							&& other.record() != null && other.range() == run.attempt().delivery().range()
+							&& other.polled().admittedNanos() < run.attempt().clock().startedNanos()
+									- 1_000_000 * this.world.step;
 					this.rules.require(!waits || !maySupersede(this.world.tripOf(other.record().value()), trip),
 							"Newest wins: %s starts, although %s has been read", trip, other);
 				}));

@@ -174,8 +174,8 @@ public record FailingKeysCommand(KeyOutcome outcome, TopicPartition partition, l
 		NavigableSet<Long> unknown = new TreeSet<>(this.samples);
 		OpenRecords records = queue.recordsOf(this.partition);
 		for (Delivery first : (records != null) ? KeyWatch.failingIn(records) : List.<Delivery>of()) {
-			if (first.timestamp() <= this.latestMillis && unknown.remove(first.offset())) {
-				directives.add(directive(stored, topicId, ended, Objects.requireNonNull(first.orderKey()),
+			if (first.polled().timestamp() <= this.latestMillis && unknown.remove(first.offset())) {
+				directives.add(directive(stored, topicId, ended, Objects.requireNonNull(first.polled().orderKey()),
 						first.context().lane(), first.offset()));
 			}
 		}

@@ -140,7 +140,7 @@ public final class RetryAll {
 		AtomicInteger count = new AtomicInteger();
 		records.forEach((delivery) -> {
 			boolean isCovered = !delivery.range().role().holdsCopies()
-					|| cutOff.covers(delivery.offset(), delivery.timestamp());
+					|| cutOff.covers(delivery.offset(), delivery.polled().timestamp());
 			if (isCovered && (includesAttempted || !delivery.isBegun())
 					&& this.queue.lanes().interventionsFor(delivery).endRetryDelay(delivery)) {
 				count.incrementAndGet();

@@ -84,8 +84,9 @@ record HeldBacklogs(Queue queue, Expiries expiries, @Nullable DeliveryOrder orde
 	private boolean isHeld(Delivery record) {
 		DeliveryState state = record.state();
 		if ((state != DeliveryState.QUEUED && state != DeliveryState.WAITING) || !record.context().isServed()
-				|| record.isWithFormerOwner() || record.awaitsResult() || record.isParkedFor(WaitReason.PAUSE)
-				|| record.range().ranges().isRevoked() || record.range().ranges().isCutOff()) {
+				|| record.waits().isWithFormerOwner() || record.waits().awaitsResult()
+				|| record.waits().isParkedFor(WaitReason.PAUSE) || record.range().ranges().isRevoked()
+				|| record.range().ranges().isCutOff()) {
 			return false;
 		}
 		if (isDeferredCopy(record)) {
@@ -95,8 +96,8 @@ record HeldBacklogs(Queue queue, Expiries expiries, @Nullable DeliveryOrder orde
 			case RATE -> true;
 			case OUTAGE, RETRY, RETRY_AFTER -> this.order == null;
 			case SLOT, TENANT ->
-				(this.order == null && record.range().role().holdsCopies()) || record.isHeldForTenant();
-			case PAUSE -> record.isHeldForTenant();
+				(this.order == null && record.range().role().holdsCopies()) || record.waits().isHeldForTenant();
+			case PAUSE -> record.waits().isHeldForTenant();
 			case null, default -> false;
 		};
 	}
@@ -112,16 +113,17 @@ record HeldBacklogs(Queue queue, Expiries expiries, @Nullable DeliveryOrder orde
 	 */
 	private Duration heldFor(Delivery record) {
 		boolean mayRunSoon = record.waitsFor() == WaitReason.SLOT
-				|| (record.waitsFor() == WaitReason.RATE && !record.isHeldForTenant());
-		return (record.range().role().holdsCopies() && record.timestamp() >= 0 && !mayRunSoon)
-				? Duration.between(Instant.ofEpochMilli(record.timestamp()), this.queue.time().brokerNow())
-				: Duration.ofNanos(this.queue.time().nanoTime() - record.admittedNanos());
+				|| (record.waitsFor() == WaitReason.RATE && !record.waits().isHeldForTenant());
+		return (record.range().role().holdsCopies() && record.polled().timestamp() >= 0 && !mayRunSoon)
+				? Duration.between(Instant.ofEpochMilli(record.polled().timestamp()), this.queue.time().brokerNow())
+				: Duration.ofNanos(this.queue.time().nanoTime() - record.polled().admittedNanos());
 	}
 
 	/** The limits of its retries replace a guess. */
 	private boolean isImminent(Threat threat, Delivery record) {
-		return threat.isImminent().test(record) && (!threat.isGuess() || (heldFor(record).compareTo(IF_UNKNOWN) >= 0
-				&& !record.isParkedFor(WaitReason.RETRY) && !record.isParkedFor(WaitReason.RETRY_AFTER)));
+		return threat.isImminent().test(record) && (!threat.isGuess()
+				|| (heldFor(record).compareTo(IF_UNKNOWN) >= 0 && !record.waits().isParkedFor(WaitReason.RETRY)
+						&& !record.waits().isParkedFor(WaitReason.RETRY_AFTER)));
 	}
 
 	/**
@@ -138,8 +140,8 @@ record HeldBacklogs(Queue queue, Expiries expiries, @Nullable DeliveryOrder orde
 			Destination letters = ((isBehindLetter != null) ? isBehindLetter && record.state() == DeliveryState.QUEUED
 					: isHeld(record) && !isFollower(record)) ? lettersOf(record) : null;
 			boolean isWritten = letters != null && write(record, letters, threat);
-			if (letters != null && (isWritten || (refetches < MAX_REFETCHES && !record.hasRestoreAction()
-					&& record.refetchThen(() -> write(record, letters, threat))))) {
+			if (letters != null && (isWritten || (refetches < MAX_REFETCHES && !record.polled().hasRestoreAction()
+					&& record.polled().refetchThen(() -> write(record, letters, threat))))) {
 				refetches += isWritten ? 0 : 1;
 				last = new Letter(threat.cause(), letters.topic(), this.queue.time().nanoTime(), false);
 			}
@@ -162,7 +164,7 @@ record HeldBacklogs(Queue queue, Expiries expiries, @Nullable DeliveryOrder orde
 	}
 
 	private boolean write(Delivery record, Destination letters, Threat threat) {
-		return !record.isDropped() && record.state() != DeliveryState.IN_FLIGHT
+		return !record.polled().isDropped() && record.state() != DeliveryState.IN_FLIGHT
 				&& this.queue.lanes()
 					.interventionsFor(record)
 					.deadLetterForRetention(record, letters, threat.cause() + ". The record still waited for its turn");

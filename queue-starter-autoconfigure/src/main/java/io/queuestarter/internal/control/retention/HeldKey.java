@@ -101,12 +101,12 @@ final class HeldKey {
 	/** Whether a record has failed, or waits because an earlier attempt has. */
 	static boolean isStuck(Delivery record) {
 		DeliveryState state = record.state();
-		return record.hasFailed() || state == DeliveryState.COPY_FAILED
-				|| record.isParkedFor(WaitReason.OUTAGE) || record.isParkedFor(WaitReason.RETRY_AFTER) || record.isParkedFor(WaitReason.CALL);
+		return record.hasFailed() || state == DeliveryState.COPY_FAILED || record.waits().isParkedFor(WaitReason.OUTAGE)
+				|| record.waits().isParkedFor(WaitReason.RETRY_AFTER) || record.waits().isParkedFor(WaitReason.CALL);
 	}
 
 	static boolean isMerged(@Nullable Delivery record) {
-		return record != null && record.history().merges() > 0;
+		return record != null && record.polled().history().merges() > 0;
 	}
 
 	/**
@@ -134,7 +134,8 @@ final class HeldKey {
 		if (first != null && isStuck(first) && !isPaused(first)) {
 			this.hasSucceeded = false;
 			long elapsed = nowNanos - this.lookedNanos;
-			boolean isInOutage = first.isParkedFor(WaitReason.OUTAGE) || first.waitedFor(WaitReason.OUTAGE);
+			boolean isInOutage = first.waits().isParkedFor(WaitReason.OUTAGE)
+					|| first.waits().waitedFor(WaitReason.OUTAGE);
 			this.inOutageNanos += isInOutage ? elapsed : 0;
 			this.heldNanos += isInOutage ? 0 : elapsed;
 		}
@@ -227,15 +228,15 @@ final class HeldKey {
 			// fault.
 			Attempt call = first.attempt();
 			boolean isSuspected = first.hasFailed()
-					|| (hasGivenUp() && call != null && call.elapsedNanos(nowNanos) >= patienceNanos);
+					|| (hasGivenUp() && call != null && call.clock().elapsedNanos(nowNanos) >= patienceNanos);
 			return this.imminent > 0 && isSuspected && nowNanos - this.firstNanos >= patienceNanos;
 		}
 		if (!first.hasFailed()) {
 			// It can still run if its pause ends, or if the call before it returns.
 			return this.imminent > 0 && isStuck(first);
 		}
-		Long failed = first.lastFailedNanos();
-		if (this.imminent <= 0 && first.waitedFor(WaitReason.RETRY) && failed != null
+		Long failed = first.failures().lastFailedNanos();
+		if (this.imminent <= 0 && first.waits().waitedFor(WaitReason.RETRY) && failed != null
 				&& nowNanos - failed > patienceNanos) {
 			this.queue.lanes().interventionsFor(first).endRetryDelay(first);
 			return false;
@@ -261,9 +262,9 @@ final class HeldKey {
 			if (state == DeliveryState.RELEASED || state == DeliveryState.IN_FLIGHT || requested >= REFETCH_BYTES) {
 				break;
 			}
-			if (requested > 0 || record.isDropped()) {
+			if (requested > 0 || record.polled().isDropped()) {
 				hasWritten |= requested == 0 && deadLetterWhenFetched(record, cause);
-				requested += 1L + record.size();
+				requested += 1L + record.polled().size();
 				refetch(record);
 			}
 			else if (state == DeliveryState.QUEUED || state == DeliveryState.WAITING) {
@@ -284,13 +285,13 @@ final class HeldKey {
 
 	/** A first record that was fetched would be dropped again before the next step. */
 	private boolean deadLetterWhenFetched(Delivery first, Threat cause) {
-		return !first.hasRestoreAction() && first.refetchThen(() -> deadLetter(first, cause));
+		return !first.polled().hasRestoreAction() && first.polled().refetchThen(() -> deadLetter(first, cause));
 	}
 
 	private static void refetch(Delivery record) {
-		if (record.isDropped() && !record.hasRestoreAction()) {
+		if (record.polled().isDropped() && !record.polled().hasRestoreAction()) {
 			// The next step finds the content.
-			record.refetchThen(() -> {
+			record.polled().refetchThen(() -> {
 			});
 		}
 	}

@@ -179,7 +179,7 @@ final class PartitionExpiry {
 	}
 
 	private boolean hasNoTimestamps(Waiting waiting, TopicAdmin admin) {
-		return waiting.oldest().timestamp() < 0
+		return waiting.oldest().polled().timestamp() < 0
 				&& admin.latestTimestamp(List.of(this.partition)).filter(Instant.EPOCH::isAfter).isPresent();
 	}
 
@@ -194,7 +194,7 @@ final class PartitionExpiry {
 
 	/** The first offset from which the log is younger than a timestamp. */
 	private long firstYoungerThan(long millis, Waiting waiting, TopicAdmin admin) {
-		if (millis <= 0 || waiting.oldest().timestamp() >= millis) {
+		if (millis <= 0 || waiting.oldest().polled().timestamp() >= millis) {
 			return waiting.oldest().offset();
 		}
 		// The end is read first, because records that arrive later may be young.
@@ -213,8 +213,9 @@ final class PartitionExpiry {
 		return new Threat(
 				"Kafka would soon delete waiting records of '" + this.partition.topic()
 						+ "', because its retention.ms is " + limit.toMillis(),
-				patienceOf(limit), false, (record) -> record.offset() < closeBefore && record.timestamp() < close,
-				(record) -> record.offset() < imminentBefore && record.timestamp() < imminent);
+				patienceOf(limit), false,
+				(record) -> record.offset() < closeBefore && record.polled().timestamp() < close,
+				(record) -> record.offset() < imminentBefore && record.polled().timestamp() < imminent);
 	}
 
 	/**
@@ -248,8 +249,8 @@ final class PartitionExpiry {
 	private Predicate<Delivery> isOlderThan(Duration age) {
 		long sentBefore = this.time.brokerNow().minus(age).toEpochMilli();
 		long polledBefore = this.time.nanoTime() - age.toNanos();
-		return (record) -> (record.timestamp() >= 0 && record.timestamp() <= sentBefore)
-				|| record.admittedNanos() - polledBefore <= 0;
+		return (record) -> (record.polled().timestamp() >= 0 && record.polled().timestamp() <= sentBefore)
+				|| record.polled().admittedNanos() - polledBefore <= 0;
 	}
 
 	/**

@@ -175,8 +175,8 @@ public final class RetentionWatch {
 
 	/** Returns null for a record that takes no part in the order of a key now. */
 	private @Nullable Key keyOf(Delivery record) {
-		Object key = (record.context().isServed() && !record.isEnded() && !record.awaitsSchedule()
-				&& !record.awaitsResult()) ? Objects.requireNonNull(this.order).keyOf(record) : null;
+		Object key = (record.context().isServed() && !record.isEnded() && !record.waits().awaitsSchedule()
+				&& !record.waits().awaitsResult()) ? Objects.requireNonNull(this.order).keyOf(record) : null;
 		return (key != null) ? new Key(record.context().index(), key) : null;
 	}
 
@@ -191,7 +191,7 @@ public final class RetentionWatch {
 		// A record is visited twice while its key is being deferred.
 		found.replaceAll((key, records) -> records.stream()
 			.distinct()
-			.sorted(Comparator.comparingLong(Delivery::sourceOffset))
+			.sorted(Comparator.comparingLong((each) -> each.polled().sourceOffset()))
 			.toList());
 		return found;
 	}

@@ -118,8 +118,8 @@ final class Tombstones {
 		}
 		Map<Object, Long> lastByKey = new HashMap<>();
 		old.values().forEach((tombstone) -> lastByKey.put(tombstone.orderKey(), tombstone.offset()));
-		return (record) -> record.offset() <= lastByKey.getOrDefault(this.isByKey ? record.orderKey() : this.partition,
-				-1L);
+		return (record) -> record.offset() <= lastByKey
+			.getOrDefault(this.isByKey ? record.polled().orderKey() : this.partition, -1L);
 	}
 
 	private record Tombstone(long offset, Object orderKey, long digest) {

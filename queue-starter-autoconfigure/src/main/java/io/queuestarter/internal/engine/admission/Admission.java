@@ -150,7 +150,7 @@ public final class Admission {
 						this.copyWriter.journal().add(delivery, RecordEvent.Kind.OTHER_LANE);
 					}
 				}
-				delivery.setOutOfLine(true);
+				delivery.order().setOutOfLine(true);
 				decision.apply(delivery, lane.parkedRecords(), this.copyWriter);
 				return false;
 			}

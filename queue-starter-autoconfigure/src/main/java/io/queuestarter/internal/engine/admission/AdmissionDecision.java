@@ -26,7 +26,7 @@ public interface AdmissionDecision {
 
 	/** The record stays unsettled, and this instance never runs it. */
 	static AdmissionDecision keep(WaitReason reason) {
-		return (delivery, parkedRecords, copyWriter) -> delivery.noteWait(reason, Delivery.NOT_KNOWN);
+		return (delivery, parkedRecords, copyWriter) -> delivery.waits().noteWait(reason, Delivery.NOT_KNOWN);
 	}
 
 	/** The record waits in memory until a time of day. */
@@ -42,7 +42,7 @@ public interface AdmissionDecision {
 	 */
 	static AdmissionDecision move(Destination destination, Failure failure, long fallbackNanos) {
 		return (delivery, parkedRecords, copyWriter) -> {
-			delivery.noteWait(WaitReason.MOVE, fallbackNanos);
+			delivery.waits().noteWait(WaitReason.MOVE, fallbackNanos);
 			if (delivery.move(DeliveryState.QUEUED, DeliveryState.COPYING)) {
 				copyWriter.publish(delivery, failure, destination);
 			}

@@ -28,7 +28,7 @@ record FailOverRule(Zone zone, TimeSource time) implements Rule {
 			return null;
 		}
 		long now = this.time.now().toEpochMilli();
-		long due = Math.min(delivery.sourceTimestamp(), now) + this.zone.failOverAfter().toMillis();
+		long due = Math.min(delivery.polled().sourceTimestamp(), now) + this.zone.failOverAfter().toMillis();
 		boolean mustWait = due > now && due >= Schedule.dueMillis(record, this.time);
 		return mustWait ? AdmissionDecision.waitUntil(WaitReason.ZONE, due) : null;
 	}

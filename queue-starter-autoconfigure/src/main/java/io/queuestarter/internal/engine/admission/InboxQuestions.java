@@ -191,8 +191,8 @@ public final class InboxQuestions {
 		}
 		dropped.stream()
 			.limit(BATCH_SIZE)
-			.filter((delivery) -> !delivery.hasRestoreAction())
-			.forEach((delivery) -> delivery.refetchThen(this::askIfDue));
+			.filter((delivery) -> !delivery.polled().hasRestoreAction())
+			.forEach((delivery) -> delivery.polled().refetchThen(this::askIfDue));
 		return batch;
 	}
 

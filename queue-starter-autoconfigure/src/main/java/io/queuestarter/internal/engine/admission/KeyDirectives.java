@@ -64,7 +64,7 @@ public final class KeyDirectives implements RecordHolder {
 	 */
 	public @Nullable AdmissionDecision check(Delivery delivery) {
 		TenantEndDirective directive = ofTenant(delivery);
-		if (directive == null || delivery.isWithFormerOwner()
+		if (directive == null || delivery.waits().isWithFormerOwner()
 				|| (directive.outcome() == KeyOutcome.DEAD_LETTER && this.routes.deadLetter(delivery) == null)) {
 			return null;
 		}
@@ -75,7 +75,8 @@ public final class KeyDirectives implements RecordHolder {
 	boolean covers(Delivery delivery) {
 		ConsumerRecord<byte[], byte[]> record = delivery.record();
 		boolean hasDirectives = !this.inForce.isEmpty() || !this.ofTenants.isEmpty();
-		return (hasDirectives && record != null && covering(delivery, record) != null) || this.interventions.isGivenUp(delivery);
+		return (hasDirectives && record != null && covering(delivery, record) != null)
+				|| this.interventions.isGivenUp(delivery);
 	}
 
 	@Override
@@ -99,8 +100,8 @@ public final class KeyDirectives implements RecordHolder {
 	public boolean endIfCovered(Delivery delivery) {
 		ConsumerRecord<byte[], byte[]> record = delivery.record();
 		if (record == null) {
-			if (!delivery.hasRestoreAction()) {
-				delivery.refetchThen(() -> endIfCovered(delivery));
+			if (!delivery.polled().hasRestoreAction()) {
+				delivery.polled().refetchThen(() -> endIfCovered(delivery));
 			}
 			return true;
 		}

@@ -67,7 +67,7 @@ public final class LetterTurns implements RecordHolder {
 		else if (letter.park(DeliveryState.QUEUED, WaitReason.KEY, Delivery.NOT_KNOWN)) {
 			this.parked.add(letter);
 			// An operator may have queued it again just when its check ended.
-			if (letter.isTurnChecked()) {
+			if (letter.order().isTurnChecked()) {
 				dispatch(letter);
 			}
 		}
@@ -79,8 +79,8 @@ public final class LetterTurns implements RecordHolder {
 	}
 
 	private static @Nullable MergeTicket openTicketOf(Delivery letter, ConsumerRecord<byte[], byte[]> record) {
-		int merges = letter.history().merges();
-		return (merges > 0 && !letter.isTurnChecked()) ? MergeTicket.of(record, merges) : null;
+		int merges = letter.polled().history().merges();
+		return (merges > 0 && !letter.order().isTurnChecked()) ? MergeTicket.of(record, merges) : null;
 	}
 
 	/**
@@ -100,13 +100,14 @@ public final class LetterTurns implements RecordHolder {
 		Map<TopicPartition, Boolean> taken = new HashMap<>();
 		for (Delivery letter : List.copyOf(this.parked)) {
 			if (taken.computeIfAbsent(letter.source(), takes::test) && this.parked.remove(letter)
-					&& letter.state() == DeliveryState.WAITING && !letter.isTurnChecked() && letters.add(letter)) {
+					&& letter.state() == DeliveryState.WAITING && !letter.order().isTurnChecked()
+					&& letters.add(letter)) {
 				keys.computeIfAbsent(letter.range(), (range) -> new HashSet<>()).add(keyOf(letter));
 			}
 		}
 		keys.forEach((range, held) -> range.ledger().forEachOutstanding((other) -> {
-			if (other.goesBeforeWaiting() && other.state() == DeliveryState.QUEUED && held.contains(keyOf(other))
-					&& isInPlace(other)) {
+			if (other.polled().goesBeforeWaiting() && other.state() == DeliveryState.QUEUED
+					&& held.contains(keyOf(other)) && isInPlace(other)) {
 				letters.add(other);
 			}
 		}));
@@ -150,12 +151,12 @@ public final class LetterTurns implements RecordHolder {
 
 	/** Lets a letter run. */
 	public void clear(Delivery letter) {
-		letter.markTurnChecked();
+		letter.order().markTurnChecked();
 		dispatch(letter);
 	}
 
 	private void dispatch(Delivery letter) {
-		if (letter.waitedFor(WaitReason.KEY)) {
+		if (letter.waits().waitedFor(WaitReason.KEY)) {
 			this.lane.parkedRecords().dispatch(letter);
 		}
 	}

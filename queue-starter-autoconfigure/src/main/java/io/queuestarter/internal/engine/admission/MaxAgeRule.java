@@ -107,8 +107,8 @@ public final class MaxAgeRule implements RecordHolder {
 	static @Nullable AdmissionDecision check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
 		MaxAgeRule rule = lane.maxAge();
 		if (rule == null || !rule.isTooOld(delivery, record) || lane.dispatcher().isPaused()
-				|| delivery.isTenantPaused() || lane.parkedRecords().isPaused(delivery.source())
-				|| delivery.isWithFormerOwner() || mustEndInTurn(delivery)) {
+				|| delivery.waits().isTenantPaused() || lane.parkedRecords().isPaused(delivery.source())
+				|| delivery.waits().isWithFormerOwner() || mustEndInTurn(delivery)) {
 			return null;
 		}
 		return (tooOld, parkedRecords, copyWriter) -> rule.expire(tooOld);
@@ -119,7 +119,7 @@ public final class MaxAgeRule implements RecordHolder {
 	 * each when it has a slot.
 	 */
 	private static boolean mustEndInTurn(Delivery delivery) {
-		return delivery.isDeferrable();
+		return delivery.order().isDeferrable();
 	}
 
 	/** Ends a record that has a slot if it is too old, or lets it wait for the inbox. */
@@ -141,7 +141,8 @@ public final class MaxAgeRule implements RecordHolder {
 
 	private boolean isTooOld(Delivery delivery, ConsumerRecord<byte[], byte[]> record) {
 		// A letter that was merged to its source topic is known only by its headers.
-		if (this.age.millisOf(delivery, record) <= this.maxAge.toMillis() || delivery.history().mergesOf(record) > 0) {
+		if (this.age.millisOf(delivery, record) <= this.maxAge.toMillis()
+				|| delivery.polled().history().mergesOf(record) > 0) {
 			return false;
 		}
 		if (!this.isClockReliable.getAsBoolean()) {
@@ -198,7 +199,7 @@ public final class MaxAgeRule implements RecordHolder {
 		}
 		// A record without content has been released meanwhile.
 		else if (record != null) {
-			String error = delivery.lastError();
+			String error = delivery.failures().lastError();
 			deadLetter(delivery, DeadLetterReason.TOO_OLD,
 					new TooOldException("Due for " + Duration.ofMillis(this.age.millisOf(delivery, record))
 							+ ", but max-age is " + this.maxAge
@@ -218,7 +219,7 @@ public final class MaxAgeRule implements RecordHolder {
 	private boolean deadLetter(Delivery delivery, DeadLetterReason reason, Throwable error) {
 		Destination letters = this.routes.deadLetter(delivery);
 		if (letters != null) {
-			delivery.noteWait(WaitReason.MOVE, Delivery.NOT_KNOWN);
+			delivery.waits().noteWait(WaitReason.MOVE, Delivery.NOT_KNOWN);
 			if (delivery.move(DeliveryState.DECIDING, DeliveryState.COPYING)) {
 				this.copyWriter.publish(delivery, new Failure(reason, delivery.attempts(), error), letters);
 			}

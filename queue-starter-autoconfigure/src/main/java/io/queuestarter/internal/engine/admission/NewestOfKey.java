@@ -32,7 +32,8 @@ public record NewestOfKey(Outcomes outcomes) implements Superseding<Delivery> {
 	/**
 	 * A record waits for a slot behind all that were read before it. Then the processed
 	 * offsets stay near the watermark, where a commit can list them. But a key keeps its
-	 * place once it has lost it so often, or for {@link #MAX_LOSING_NANOS}. It also does in the slow line of a busy service.
+	 * place once it has lost it so often, or for {@link #MAX_LOSING_NANOS}. It also does
+	 * in the slow line of a busy service.
 	 */
 	private static final int MAX_LOST_PLACES = 16;
 
@@ -40,30 +41,31 @@ public record NewestOfKey(Outcomes outcomes) implements Superseding<Delivery> {
 
 	/** Notes whether a record is plain. It is a rule of admission that never decides. */
 	static @Nullable AdmissionDecision mark(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
-		delivery.setPlain(delivery.history().merges() == 0 && !Schedule.hasHeader(record));
+		delivery.order().setPlain(delivery.polled().history().merges() == 0 && !Schedule.hasHeader(record));
 		return null;
 	}
 
 	/** Some producers send an empty key for none. */
 	@Override
 	public @Nullable Object scopeOf(Delivery delivery) {
-		Object key = delivery.orderKey();
+		Object key = delivery.polled().orderKey();
 		return (key != null && !DeliveryOrder.isBlank(key)) ? delivery.waitingTenant() : null;
 	}
 
 	@Override
 	public boolean maySupersede(Delivery delivery) {
-		return delivery.isPlain() && delivery.state() == DeliveryState.QUEUED;
+		return delivery.order().isPlain() && delivery.state() == DeliveryState.QUEUED;
 	}
 
 	/** A record whose call continues on the former owner counts as running. */
 	@Override
 	public boolean claim(Delivery older, Delivery newer, boolean hasSlot) {
-		boolean isOutdated = older.sourceOffset() < newer.offset() && !older.isParkedFor(WaitReason.HANDOVER)
-				&& (older.isPlain() || (older.hasFailed() && !older.range().role().isMerge()));
+		boolean isOutdated = older.polled().sourceOffset() < newer.offset()
+				&& !older.waits().isParkedFor(WaitReason.HANDOVER)
+				&& (older.order().isPlain() || (older.hasFailed() && !older.range().role().isMerge()));
 		if (isOutdated && (older.move(DeliveryState.WAITING, DeliveryState.DECIDING)
 				|| (!hasSlot && older.move(DeliveryState.QUEUED, DeliveryState.DECIDING)))) {
-			newer.succeed(Predecessors.of(older));
+			newer.order().succeed(Predecessors.of(older));
 			return true;
 		}
 		return false;
@@ -71,18 +73,21 @@ public record NewestOfKey(Outcomes outcomes) implements Superseding<Delivery> {
 
 	@Override
 	public boolean keepsPlace(Delivery newer) {
-		Predecessors earlier = Objects.requireNonNull(newer.predecessors());
-		return earlier.count() > MAX_LOST_PLACES || newer.closedBy() == Obstacle.BUSY || inheritedQueue(newer) != null || newer.admittedNanos() - earlier.sinceNanos() > MAX_LOSING_NANOS;
+		Predecessors earlier = Objects.requireNonNull(newer.order().predecessors());
+		return earlier.count() > MAX_LOST_PLACES || newer.waits().closedBy() == Obstacle.BUSY
+				|| inheritedQueue(newer) != null
+				|| newer.polled().admittedNanos() - earlier.sinceNanos() > MAX_LOSING_NANOS;
 	}
 
 	/**
-	 * A key that a busy service has refused waits among the retries. Otherwise each refusal
-	 * would cost it the whole line again.
+	 * A key that a busy service has refused waits among the retries. Otherwise each
+	 * refusal would cost it the whole line again.
 	 */
 	@Override
 	public @Nullable TaskQueue<Delivery> inheritedQueue(Delivery newer) {
-		return (newer.followsFailure() && newer.scope().key() != null && Objects.requireNonNull(newer.predecessors()).refusedUntilNanos() != Delivery.NOT_KNOWN)
-				? newer.range().queues().of(newer.context(), true) : null;
+		return (newer.order().followsFailure() && newer.scope().key() != null
+				&& Objects.requireNonNull(newer.order().predecessors()).refusedUntilNanos() != Delivery.NOT_KNOWN)
+						? newer.range().queues().of(newer.context(), true) : null;
 	}
 
 	@Override

@@ -61,7 +61,7 @@ record ScheduleRules(boolean isOrdered, BooleanSupplier hasNoRate, Function<Topi
 	 * less than twelve seconds are left, it goes to its side partition.
 	 */
 	@Nullable AdmissionDecision inScheduleTopic(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
-		if (isRetryDelayEnded(delivery, record) || (this.isOrdered && delivery.isMovedAside())) {
+		if (isRetryDelayEnded(delivery, record) || (this.isOrdered && delivery.polled().isMovedAside())) {
 			return Objects.requireNonNullElseGet(
 					moveOn(lane.routes().side(delivery), Failure.DUE_NOW, this.time.nanoTime()), this::retryNow);
 		}
@@ -91,7 +91,7 @@ record ScheduleRules(boolean isOrdered, BooleanSupplier hasNoRate, Function<Topi
 	 * order.
 	 */
 	@Nullable AdmissionDecision inSideTopic(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
-		if (this.isOrdered && delivery.isMovedAside()) {
+		if (this.isOrdered && delivery.polled().isMovedAside()) {
 			// While it was parked for its retry, later records of its key would run.
 			return null;
 		}
@@ -128,7 +128,7 @@ record ScheduleRules(boolean isOrdered, BooleanSupplier hasNoRate, Function<Topi
 
 	private static @Nullable AdmissionDecision parkOrPass(Delivery delivery, long dueMillis, boolean parks, Lane lane) {
 		if (parks) {
-			boolean isRetry = delivery.history().attempts() > 0;
+			boolean isRetry = delivery.polled().history().attempts() > 0;
 			return AdmissionDecision.waitUntil(isRetry ? WaitReason.RETRY_AFTER : WaitReason.SCHEDULE, dueMillis);
 		}
 		// Parked records that are due must be queued before this record.

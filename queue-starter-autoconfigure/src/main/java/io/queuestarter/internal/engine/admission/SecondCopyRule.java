@@ -56,10 +56,11 @@ final class SecondCopyRule implements Rule {
 	@Override
 	public @Nullable AdmissionDecision check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
 		long due = Schedule.dueMillis(record, this.time);
-		if (due == 0 || delivery.history().attempts() > 0 || delivery.history().mergesOf(record) > 0) {
+		if (due == 0 || delivery.polled().history().attempts() > 0
+				|| delivery.polled().history().mergesOf(record) > 0) {
 			return null;
 		}
-		Origin origin = Objects.requireNonNullElseGet(delivery.copiedFrom(), () -> Origin.at(record));
+		Origin origin = Objects.requireNonNullElseGet(delivery.polled().copiedFrom(), () -> Origin.at(record));
 		Identity identity = new Identity(delivery.source(), origin.offset(), origin.timestamp(), due,
 				31 * Arrays.hashCode(record.key()) + Arrays.hashCode(record.value()));
 		return isFirst(identity, delivery) ? null : (second, parkedRecords, copyWriter) -> {

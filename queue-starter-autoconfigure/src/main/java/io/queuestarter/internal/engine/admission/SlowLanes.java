@@ -44,7 +44,7 @@ public final class SlowLanes {
 	/** Notes that the lane of a record is active. */
 	void polled(Delivery delivery) {
 		if (this.lanes.size() > 1) {
-			this.lanes.get(delivery.context().index()).polledNanos = delivery.admittedNanos();
+			this.lanes.get(delivery.context().index()).polledNanos = delivery.polled().admittedNanos();
 		}
 	}
 

@@ -20,7 +20,11 @@ import io.queuestarter.internal.engine.outage.Circuits;
 import io.queuestarter.internal.engine.waiting.ParkedRecords;
 
 /**
- * Checks a record that has just got a slot for what concerns it alone, and may have changed since its {@link Admission}: a revoked partition, content that was dropped from memory, an operator's command, its age, or a stuck call of its key. What concerns its scope, the gate has decided before. The start of a record that does not run is refunded. <em>Thread-safe.</em>
+ * Checks a record that has just got a slot for what concerns it alone, and may have
+ * changed since its {@link Admission}: a revoked partition, content that was dropped from
+ * memory, an operator's command, its age, or a stuck call of its key. What concerns its
+ * scope, the gate has decided before. The start of a record that does not run is
+ * refunded. <em>Thread-safe.</em>
  */
 public final class StartCheck implements StartCondition {
 
@@ -94,7 +98,8 @@ public final class StartCheck implements StartCondition {
 	private boolean isAdmitted(StartRequest request) {
 		Delivery delivery = request.delivery();
 		if (this.parkedRecords.limits().partitions().covers(delivery)) {
-			// The pause has begun while the record had its slot, as in a batch that lingers.
+			// The pause has begun while the record had its slot, as in a batch that
+			// lingers.
 			StartCondition.super.giveBack(delivery);
 			return false;
 		}
@@ -105,7 +110,7 @@ public final class StartCheck implements StartCondition {
 		return isCheckedIfLetter(request) && delivery.range().ranges().admitOrPark(request)
 				&& (this.keyDirectives == null || this.keyDirectives.admitOrPark(request))
 				&& (this.maxAge == null || this.maxAge.admitOrPark(request)) && this.stuckHandlers.admitOrPark(request)
-				&& this.parkedRecords.admitAfterPredecessors(delivery);
+				&& (this.order == null || this.parkedRecords.admitAfterPredecessors(delivery));
 	}
 
 	/** The turn of a merged letter comes only when no call of its key runs. */
@@ -115,11 +120,14 @@ public final class StartCheck implements StartCondition {
 	}
 
 	/**
-	 * Requests the content of a dropped record. The other dropped records leave the task queue with it, unless they are parked, because each would otherwise cost its scope a turn.
+	 * Requests the content of a dropped record. The other dropped records leave the task
+	 * queue with it, unless they are parked, because each would otherwise cost its scope
+	 * a turn.
 	 */
 	private static void fetch(Delivery delivery) {
 		List<Delivery> dropped = new ArrayList<>(List.of(delivery));
-		Objects.requireNonNull(delivery.queue()).drop((other) -> other.isDropped() && !other.isParked() && dropped.add(other));
+		Objects.requireNonNull(delivery.queue())
+			.drop((other) -> other.polled().isDropped() && !other.waits().isParked() && dropped.add(other));
 		dropped.forEach(Delivery::requestRefetch);
 	}
 

@@ -98,7 +98,7 @@ final class SurplusPolicy {
 				: this.backlogs.get(party);
 		if (backlog != null && isBehind) {
 			long age = this.time.now().toEpochMilli()
-					- backlog.newest.merge(delivery.source(), delivery.timestamp(), Math::max);
+					- backlog.newest.merge(delivery.source(), delivery.polled().timestamp(), Math::max);
 			long addedLagMillis = age - backlog.firstAges.computeIfAbsent(delivery.source(), (same) -> age);
 			backlog.moves |= addedLagMillis > (hasThirdParty ? SHORT_LAG_MILLIS : LONG_LAG_MILLIS);
 			backlog.seenNanos = nowNanos;

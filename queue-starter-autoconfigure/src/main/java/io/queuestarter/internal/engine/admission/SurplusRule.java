@@ -31,7 +31,7 @@ public record SurplusRule(SlowLanes slowLanes, boolean isOrdered, Predicate<Stri
 		if (!appliesTo(delivery.range())) {
 			return null;
 		}
-		AdmissionDecision decision = decide(delivery, lane, false, delivery.admittedNanos());
+		AdmissionDecision decision = decide(delivery, lane, false, delivery.polled().admittedNanos());
 		if (decision == null && lane.tenantSurplus() != null) {
 			lane.tenantSurplus().count(delivery);
 		}
@@ -63,8 +63,8 @@ public record SurplusRule(SlowLanes slowLanes, boolean isOrdered, Predicate<Stri
 		// If the former owner of the partition may still run the record, a copy would
 		// run it again.
 		if (!isSurplus(delivery, lane, isAdmitted, nowNanos) || lane.isPaused()
-				|| lane.parkedRecords().isPaused(delivery.source()) || delivery.isWithFormerOwner()
-				|| !delivery.mayMove(nowNanos)) {
+				|| lane.parkedRecords().isPaused(delivery.source()) || delivery.waits().isWithFormerOwner()
+				|| !delivery.waits().mayMove(nowNanos)) {
 			return null;
 		}
 		Destination side = lane.routes().side(delivery);

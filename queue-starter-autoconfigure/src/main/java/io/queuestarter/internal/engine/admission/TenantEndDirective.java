@@ -42,11 +42,11 @@ public record TenantEndDirective(String tenant, Map<String, String> headers, Map
 		if (!this.tenant.equals(delivery.tenantOrNull()) || !isCovered(delivery.context()) || role.isMerge()) {
 			return false;
 		}
-		Origin copiedFrom = delivery.copiedFrom();
+		Origin copiedFrom = delivery.polled().copiedFrom();
 		String topicId = (copiedFrom != null) ? copiedFrom.topicId() : delivery.range().ranges().topicId();
 		ConsumerRecord<byte[], byte[]> record = delivery.record();
-		return isInPlan(new Origin(role.source(), delivery.source().partition(), delivery.sourceOffset(),
-				delivery.sourceTimestamp(), topicId)) && (record == null || isAsSent(role, record));
+		return isInPlan(new Origin(role.source(), delivery.source().partition(), delivery.polled().sourceOffset(),
+				delivery.polled().sourceTimestamp(), topicId)) && (record == null || isAsSent(role, record));
 	}
 
 	/** Whether it covers a record that was read from a source, side or schedule topic. */

@@ -151,7 +151,7 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 	@Override
 	public void publish(Delivery delivery, Failure failure, Destination destination) {
 		if (!destination.kind().isRead) {
-			delivery.noteWait(WaitReason.DEAD_LETTER, Delivery.NOT_KNOWN);
+			delivery.waits().noteWait(WaitReason.DEAD_LETTER, Delivery.NOT_KNOWN);
 		}
 		publish(PendingCopy.of(delivery, failure, destination, null));
 	}

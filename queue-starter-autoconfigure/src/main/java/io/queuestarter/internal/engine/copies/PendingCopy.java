@@ -70,7 +70,7 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 	 * Returns the dead letter that replaces this copy after its topic has refused it.
 	 */
 	PendingCopy redirectTo(Destination other, DeadLetterReason reason) {
-		this.delivery.noteWait(WaitReason.DEAD_LETTER, Delivery.NOT_KNOWN);
+		this.delivery.waits().noteWait(WaitReason.DEAD_LETTER, Delivery.NOT_KNOWN);
 		return new PendingCopy(this.delivery, new Failure(reason, this.failure.attempts(), this.failure.error()), other,
 				this.log, this.withdrawn, null);
 	}
@@ -139,8 +139,8 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 	 * time was set, such as the time at which the record is due.
 	 */
 	boolean mayRunHere() {
-		return this.destination.kind().isRead && this.delivery.waitedFor(WaitReason.MOVE) && !isOver()
-				&& this.delivery.waitsUntil() != Delivery.NOT_KNOWN;
+		return this.destination.kind().isRead && this.delivery.waits().waitedFor(WaitReason.MOVE) && !isOver()
+				&& this.delivery.waits().waitsUntil() != Delivery.NOT_KNOWN;
 	}
 
 	/**
@@ -159,7 +159,7 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 		// move began.
 		long scheduled = scheduledMillis(time);
 		return (scheduled > 0) ? scheduled <= time.now().plus(span).toEpochMilli()
-				: this.delivery.waitsUntil() - time.nanoTime() <= span.toNanos();
+				: this.delivery.waits().waitsUntil() - time.nanoTime() <= span.toNanos();
 	}
 
 	/** The time of day for which the record waits, or 0. */
@@ -173,7 +173,7 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 	 * @param nextMoveNanos from when another move may be tried
 	 */
 	void runHereInstead(long nextMoveNanos) {
-		this.delivery.noteFailedMove(nextMoveNanos);
+		this.delivery.waits().noteFailedMove(nextMoveNanos);
 		this.delivery.requeueInsteadOfCopy();
 	}
 
@@ -192,13 +192,13 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 	private ProducerRecord<byte[], byte[]> copy(ConsumerRecord<byte[], byte[]> record, Form form, CopySettings settings,
 			IntSupplier partitions, Instant timestamp, TimeSource time) {
 		CopyDetails details = new CopyDetails(record, this.delivery.range().role().holdsCopies(), this.failure,
-				this.delivery.history().mergesOf(record), this.delivery.range().ranges().topicId());
+				this.delivery.polled().history().mergesOf(record), this.delivery.range().ranges().topicId());
 		if (this.destination.kind() == Destination.Kind.FORWARD) {
 			return new Provenance(Origin.of(record, details.isFromOwnTopic()), details.merges()).copy(record,
 					this.destination.topic(), null, DeadLetterHeaders.forwarded(record), timestamp);
 		}
 		Headers headers = new PassedMark(settings.group(), this.delivery.range().role())
-			.addTo(headers(details, form, settings, time), record, this.delivery.hasReachedListener());
+			.addTo(headers(details, form, settings, time), record, this.delivery.filters().hasReachedListener());
 		Integer partition = this.destination.partition();
 		long millis = timestamp.toEpochMilli();
 		if (this.destination.kind() == Destination.Kind.SCHEDULED) {

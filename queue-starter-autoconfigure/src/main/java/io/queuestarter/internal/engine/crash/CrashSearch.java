@@ -267,7 +267,7 @@ public final class CrashSearch implements PollStep {
 	 */
 	private static boolean isExiting(Delivery delivery) {
 		Attempt attempt = delivery.attempt();
-		return attempt != null && attempt.stack().stream().anyMatch(CrashSearch::isExit);
+		return attempt != null && attempt.cancellation().stack().stream().anyMatch(CrashSearch::isExit);
 	}
 
 	private static boolean isExit(StackTraceElement frame) {

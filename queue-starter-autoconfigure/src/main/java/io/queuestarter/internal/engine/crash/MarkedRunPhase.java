@@ -280,7 +280,7 @@ final class MarkedRunPhase extends CrashSearchPhase {
 	private boolean isAwaited(Delivery delivery) {
 		Attempt attempt = delivery.attempt();
 		if (attempt != null) {
-			return delivery.state() == DeliveryState.IN_FLIGHT && attempt.openedNanos() - this.untilNanos <= 0;
+			return delivery.state() == DeliveryState.IN_FLIGHT && attempt.clock().openedNanos() - this.untilNanos <= 0;
 		}
 		if (this.state != State.MARKED && !this.possiblyStarted.contains(delivery.offset())) {
 			return false;
@@ -289,7 +289,7 @@ final class MarkedRunPhase extends CrashSearchPhase {
 		// A held tenant must not keep the mark. If its record crashes the process later,
 		// that record is the tenant's first for the next owner.
 		return (reason == WaitReason.SLOT || reason == WaitReason.RATE || reason == WaitReason.TENANT
-				|| reason == WaitReason.PAUSE) && !delivery.isHeldForTenant();
+				|| reason == WaitReason.PAUSE) && !delivery.waits().isHeldForTenant();
 	}
 
 	private long shortIntervalNanos() {

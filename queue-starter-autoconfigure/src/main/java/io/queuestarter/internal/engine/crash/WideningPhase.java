@@ -86,7 +86,7 @@ final class WideningPhase extends CrashSearchPhase {
 
 	static boolean hasRunFor(Delivery suspect, long nanos, long nowNanos) {
 		Attempt attempt = suspect.attempt();
-		return attempt != null && suspect.isOpen(attempt) && attempt.elapsedNanos(nowNanos) >= nanos;
+		return attempt != null && suspect.isOpen(attempt) && attempt.clock().elapsedNanos(nowNanos) >= nanos;
 	}
 
 	/**

@@ -54,7 +54,7 @@ final class AwaitedBacklog {
 			return false;
 		}
 		if (park(delivery)) {
-			this.held.addLast(new Held(delivery, Math.max(this.last, delivery.sourceOffset())));
+			this.held.addLast(new Held(delivery, Math.max(this.last, delivery.polled().sourceOffset())));
 		}
 		return true;
 	}
@@ -62,7 +62,7 @@ final class AwaitedBacklog {
 	private static boolean park(Delivery delivery) {
 		boolean isParked = delivery.park(DeliveryState.QUEUED, WaitReason.KEY, Delivery.NOT_KNOWN);
 		if (isParked) {
-			delivery.setOutOfLine(true);
+			delivery.order().setOutOfLine(true);
 		}
 		return isParked;
 	}
@@ -99,7 +99,7 @@ final class AwaitedBacklog {
 		while (!this.held.isEmpty() && this.held.getFirst().after() < offset) {
 			Delivery delivery = this.held.removeFirst().delivery();
 			if (delivery.attempt() == null && delivery.move(DeliveryState.WAITING, DeliveryState.QUEUED)) {
-				delivery.setOutOfLine(false);
+				delivery.order().setOutOfLine(false);
 				Objects.requireNonNull(delivery.queue()).resubmit(delivery);
 			}
 		}

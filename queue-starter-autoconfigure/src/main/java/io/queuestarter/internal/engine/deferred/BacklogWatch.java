@@ -102,7 +102,10 @@ public final class BacklogWatch {
 
 	/** Bytes of the content that is in memory. */
 	public static long bytesOf(Collection<Delivery> records) {
-		return records.stream().filter((delivery) -> delivery.record() != null).mapToLong(Delivery::size).sum();
+		return records.stream()
+			.filter((delivery) -> delivery.record() != null)
+			.mapToLong((each) -> each.polled().size())
+			.sum();
 	}
 
 	/**
@@ -124,8 +127,8 @@ public final class BacklogWatch {
 		 */
 		public boolean isFailing() {
 			Delivery first = first();
-			return first.hasFailed() || first.isHeldForTenant()
-					|| first.isParkedFor(WaitReason.OUTAGE) || first.isParkedFor(WaitReason.CALL) || first.isParkedFor(WaitReason.RETRY_AFTER);
+			return first.hasFailed() || first.waits().isHeldForTenant() || first.waits().isParkedFor(WaitReason.OUTAGE)
+					|| first.waits().isParkedFor(WaitReason.CALL) || first.waits().isParkedFor(WaitReason.RETRY_AFTER);
 		}
 
 		/** Whether it takes a large part of its partition's memory for some time. */

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
+import io.queuestarter.internal.engine.delivery.range.DeferralObstacle;
 import io.queuestarter.internal.engine.ledger.Digests;
 import io.queuestarter.internal.engine.ledger.PartitionLedger;
 

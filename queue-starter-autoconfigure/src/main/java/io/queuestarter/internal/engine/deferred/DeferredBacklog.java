@@ -87,7 +87,7 @@ public final class DeferredBacklog extends BacklogInLog {
 	}
 
 	private static long bytesOf(Delivery delivery) {
-		return (long) delivery.size() + RECORD_BYTES;
+		return (long) delivery.polled().size() + RECORD_BYTES;
 	}
 
 	/**
@@ -116,7 +116,7 @@ public final class DeferredBacklog extends BacklogInLog {
 			first = first();
 		}
 		this.isUntried = this.isUntried && ((first == null)
-				|| !(first.hasFailed() || first.isParked() || first.isHeldForTenant()));
+				|| !(first.hasFailed() || first.waits().isParked() || first.waits().isHeldForTenant()));
 		if (isReadToEnd()) {
 			this.awaited.dispatchAll();
 		}

@@ -16,6 +16,7 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
+import io.queuestarter.internal.engine.delivery.range.DeferralObstacle;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.ledger.DeferredKey;
 import io.queuestarter.internal.engine.ledger.Digests;
@@ -80,11 +81,6 @@ public final class DeferredKeys extends BacklogTable<DeferredBacklog> {
 		stored.forEach((key) -> add(new DeferredBacklog(range, key)));
 	}
 
-	/** The table of a partition, or null if it has another strategy. Thread-safe. */
-	public static @Nullable DeferredKeys of(PartitionRange range) {
-		return (range.backlogs() instanceof DeferredKeys keys) ? keys : null;
-	}
-
 	/**
 	 * Whether deferring its key covers a record. That must depend on the record alone.
 	 */
@@ -101,7 +97,7 @@ public final class DeferredKeys extends BacklogTable<DeferredBacklog> {
 		Map<Object, Long> known = new HashMap<>();
 		Map<Long, List<Delivery>> records = new LinkedHashMap<>();
 		this.range.ledger().forEachOutstanding((delivery) -> {
-			Object key = delivery.isDeferrable() ? delivery.orderKey() : null;
+			Object key = delivery.order().isDeferrable() ? delivery.polled().orderKey() : null;
 			Long digest = (key != null) ? known.computeIfAbsent(key, (same) -> DeliveryOrder.digestOf(delivery)) : null;
 			if (digest != null && digests.contains(digest) && !this.byDigest.containsKey(digest)) {
 				records.computeIfAbsent(digest, (same) -> new ArrayList<>()).add(delivery);
@@ -146,7 +142,7 @@ public final class DeferredKeys extends BacklogTable<DeferredBacklog> {
 		}
 		Delivery delivery = range.admit(record, contexts.apply(record), nowNanos);
 		if (this.obstacles.isEnabled() && isDeferrable(record)) {
-			delivery.setDeferrable(true);
+			delivery.order().setDeferrable(true);
 			this.obstacles.noteUnfinished(record);
 		}
 		return delivery;
@@ -170,8 +166,8 @@ public final class DeferredKeys extends BacklogTable<DeferredBacklog> {
 			long nowNanos) {
 		Delivery delivery = deliveryOf(record, context, nowNanos);
 		// The key is cached while the content is there.
-		delivery.orderKey();
-		delivery.setDeferrable(true);
+		delivery.polled().orderKey();
+		delivery.order().setDeferrable(true);
 		backlog.addNext(delivery);
 		return delivery;
 	}
@@ -184,11 +180,13 @@ public final class DeferredKeys extends BacklogTable<DeferredBacklog> {
 
 	@Override
 	public boolean holdOr(Delivery delivery, Runnable enter) {
-		if (!isEmpty() && !delivery.isInBacklog() && !delivery.isDeferrable() && delivery.orderKey() != null) {
+		if (!isEmpty() && !delivery.isInBacklog() && !delivery.order().isDeferrable()
+				&& delivery.polled().orderKey() != null) {
 			long digest = DeliveryOrder.digestOf(delivery);
 			for (DeferredBacklog backlog : all()) {
-				if (backlog.digest() == digest && !((delivery.goesBeforeWaiting() || delivery.isMovedAside())
-						&& delivery.sourceOffset() < backlog.from())) {
+				if (backlog.digest() == digest
+						&& !((delivery.polled().goesBeforeWaiting() || delivery.polled().isMovedAside())
+								&& delivery.polled().sourceOffset() < backlog.from())) {
 					return backlog.awaited().holdOr(delivery, enter);
 				}
 			}
@@ -225,6 +223,16 @@ public final class DeferredKeys extends BacklogTable<DeferredBacklog> {
 	@Override
 	boolean isRunningOut(DeferredBacklog backlog) {
 		return backlog.isBelow(this.bytesPerKey / 2);
+	}
+
+	@Override
+	public boolean defersKeys() {
+		return true;
+	}
+
+	@Override
+	public @Nullable DeferralObstacle refusal() {
+		return this.obstacles.current();
 	}
 
 	/** What keeps further keys from being deferred. */

@@ -25,6 +25,7 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
+import io.queuestarter.internal.engine.delivery.range.DeferralObstacle;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.ledger.DeferredKey;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
@@ -231,13 +232,16 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 			.map((party) -> this.inLedger.get(party.getKey()))
 			.filter(Objects::nonNull)
 			.map((party) -> party.records().lastEntry().getValue())
-			.anyMatch((last) -> last.isDropped() || isStalled(last));
+			.anyMatch((last) -> last.polled().isDropped() || isStalled(last));
 		return size() > before;
 	}
 
-	/** Whether a slow or stalled party stayed in the window when room was last needed. */
-	public boolean hasRefused() {
-		return this.hasRefused;
+	/**
+	 * A slow or stalled party may have stayed in the window when room was last needed.
+	 */
+	@Override
+	public @Nullable DeferralObstacle refusal() {
+		return this.hasRefused ? DeferralObstacle.TOO_MANY_PARTIES : null;
 	}
 
 	/**
@@ -249,7 +253,7 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 	private boolean areTooMany(Set<Long> parties) {
 		return size() + parties.stream()
 			.map((digest) -> Objects.requireNonNull(this.inLedger.get(digest)).records().lastEntry().getValue())
-			.filter((last) -> last.history().attempts() == 0)
+			.filter((last) -> last.polled().history().attempts() == 0)
 			.count() > capacity();
 	}
 
@@ -261,12 +265,12 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 	private static boolean waitsForItsTurn(Delivery delivery) {
 		DeliveryState state = delivery.state();
 		return state == DeliveryState.QUEUED || (state == DeliveryState.WAITING
-				&& delivery.waitsUntil() == Delivery.NOT_KNOWN && !delivery.awaitsResult());
+				&& delivery.waits().waitsUntil() == Delivery.NOT_KNOWN && !delivery.waits().awaitsResult());
 	}
 
 	/** Whether a record waits for its tenant, which may take hours. */
 	private static boolean isStalled(Delivery delivery) {
-		return delivery.isParkedFor(WaitReason.OUTAGE) || delivery.isHeldForTenant();
+		return delivery.waits().isParkedFor(WaitReason.OUTAGE) || delivery.waits().isHeldForTenant();
 	}
 
 	private boolean hasSpaceFor(long digest, long waiting) {
@@ -397,8 +401,8 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 	public List<Delivery> stalled() {
 		return all().stream()
 			.flatMap((backlog) -> backlog.open().records().values().stream())
-			.filter((delivery) -> !delivery.isDropped()
-					&& (isStalled(delivery) || delivery.isParkedFor(WaitReason.RETRY)))
+			.filter((delivery) -> !delivery.polled().isDropped()
+					&& (isStalled(delivery) || delivery.waits().isParkedFor(WaitReason.RETRY)))
 			.toList();
 	}
 

@@ -18,6 +18,7 @@ import org.slf4j.LoggerFactory;
 import io.queuestarter.internal.engine.deferred.BacklogWatch.Backlog;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
+import io.queuestarter.internal.engine.delivery.range.DeferralObstacle;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.ledger.PartitionLedger;
 
@@ -77,7 +78,7 @@ public final class KeyDeferrer {
 			if (this.isForMemory && backlog.isFailing() && backlog.records().size() < MIN_RECORDS_FOR_MEMORY) {
 				continue;
 			}
-			List<Delivery> covered = backlog.records().stream().filter(Delivery::isDeferrable).toList();
+			List<Delivery> covered = backlog.records().stream().filter((each) -> each.order().isDeferrable()).toList();
 			this.failingKeys += backlog.isFailing() ? 1 : 0;
 			boolean isInTrouble = backlog.isFailing() || backlog.needsOver(BUSY)
 					|| (this.isForMemory && backlog.isLarge());
@@ -97,11 +98,8 @@ public final class KeyDeferrer {
 	 * @param hasFreeSlots whether further records could run now; with tenants, that is
 	 * assumed
 	 */
-	public static void deferIfFull(PartitionRange range, boolean isShortOfMemory, Supplier<List<Backlog>> backlogs,
-			BooleanSupplier mayReread, BooleanSupplier hasFreeSlots) {
-		if (!(range.backlogs() instanceof DeferredKeys keys)) {
-			return;
-		}
+	public static void deferIfFull(PartitionRange range, DeferredKeys keys, boolean isShortOfMemory,
+			Supplier<List<Backlog>> backlogs, BooleanSupplier mayReread, BooleanSupplier hasFreeSlots) {
 		DeferralObstacle obstacle = null;
 		// The crash search must find its suspects in the ledger. And while restored
 		// offsets lie ahead, they may hold finished records of any key.
@@ -164,11 +162,11 @@ public final class KeyDeferrer {
 			return false;
 		}
 		Set<Object> orderKeys = chosen.stream()
-			.map((backlog) -> backlog.first().orderKey())
+			.map((backlog) -> backlog.first().polled().orderKey())
 			.collect(Collectors.toSet());
 		LongSummaryStatistics others = new LongSummaryStatistics();
 		ledger.forEachOutstanding((delivery) -> {
-			if (!delivery.isDeferrable() || !orderKeys.contains(delivery.orderKey())) {
+			if (!delivery.order().isDeferrable() || !orderKeys.contains(delivery.polled().orderKey())) {
 				others.accept(delivery.offset());
 			}
 		});

@@ -70,13 +70,13 @@ final class OpenOffsets {
 
 	void add(Delivery delivery) {
 		this.records.put(delivery.offset(), delivery);
-		this.bytes += BacklogInLog.RECORD_BYTES + (long) delivery.size();
+		this.bytes += BacklogInLog.RECORD_BYTES + (long) delivery.polled().size();
 	}
 
 	/** Forgets a record, and returns whether it was there. */
 	boolean remove(Delivery delivery) {
 		boolean isRemoved = this.records.remove(delivery.offset(), delivery);
-		this.bytes -= isRemoved ? BacklogInLog.RECORD_BYTES + (long) delivery.size() : 0;
+		this.bytes -= isRemoved ? BacklogInLog.RECORD_BYTES + (long) delivery.polled().size() : 0;
 		return isRemoved;
 	}
 

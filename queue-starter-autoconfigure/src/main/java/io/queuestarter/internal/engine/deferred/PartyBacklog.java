@@ -120,6 +120,12 @@ public final class PartyBacklog extends BacklogInLog {
 		return this.open;
 	}
 
+	/** One that was deferred by other headers, before a deployment, may have many. */
+	@Override
+	public boolean hasOneTenant() {
+		return isOpenEnded();
+	}
+
 	/** Whether new records of its party belong to it. */
 	public boolean isOpenEnded() {
 		return this.end == Long.MAX_VALUE;
@@ -229,9 +235,9 @@ public final class PartyBacklog extends BacklogInLog {
 
 	/** Whether a record would be the same if it were read again. */
 	static boolean isUntried(Delivery delivery) {
-		return !delivery.isBegun() && !delivery.mayHaveCopy() && !delivery.hasRestoreAction()
-				&& !delivery.isWithFormerOwner() && !delivery.isParkedFor(WaitReason.SUSPECT)
-				&& !delivery.isParkedFor(WaitReason.INBOX);
+		return !delivery.isBegun() && !delivery.mayHaveCopy() && !delivery.polled().hasRestoreAction()
+				&& !delivery.waits().isWithFormerOwner() && !delivery.waits().isParkedFor(WaitReason.SUSPECT)
+				&& !delivery.waits().isParkedFor(WaitReason.INBOX);
 	}
 
 	/** Notes a dispatched record that is settled. */
@@ -263,16 +269,16 @@ public final class PartyBacklog extends BacklogInLog {
 		for (Delivery delivery : this.open.records().values()) {
 			DeliveryState state = delivery.state();
 			isInPause |= isPaused(delivery);
-			if (state == DeliveryState.IN_FLIGHT || state == DeliveryState.COPYING || delivery.awaitsResult()) {
+			if (state == DeliveryState.IN_FLIGHT || state == DeliveryState.COPYING || delivery.waits().awaitsResult()) {
 				running++;
-				this.runningBytes += RECORD_BYTES + (long) delivery.size();
+				this.runningBytes += RECORD_BYTES + (long) delivery.polled().size();
 				continue;
 			}
-			this.waitingBytes += (delivery.record() != null) ? delivery.size() : 0;
+			this.waitingBytes += (delivery.record() != null) ? delivery.polled().size() : 0;
 			if (isPausedAfterAttempt(delivery)) {
 				paused++;
 			}
-			else if (delivery.isBegun() || (!delivery.isQueued() && !isPaused(delivery))) {
+			else if (delivery.isBegun() || (!delivery.waits().isQueued() && !isPaused(delivery))) {
 				delayed++;
 			}
 		}
@@ -285,7 +291,7 @@ public final class PartyBacklog extends BacklogInLog {
 	}
 
 	private static boolean isPaused(Delivery delivery) {
-		return delivery.isParkedFor(WaitReason.OUTAGE) || delivery.isParkedFor(WaitReason.PAUSE);
+		return delivery.waits().isParkedFor(WaitReason.OUTAGE) || delivery.waits().isParkedFor(WaitReason.PAUSE);
 	}
 
 	private static boolean isPausedAfterAttempt(Delivery delivery) {
@@ -370,8 +376,8 @@ public final class PartyBacklog extends BacklogInLog {
 	}
 
 	private static boolean waitsLong(Delivery delivery, long nowNanos) {
-		long until = delivery.parkedUntil();
-		return until != Delivery.NOT_KNOWN && !delivery.awaitsResult()
+		long until = delivery.waits().parkedUntil();
+		return until != Delivery.NOT_KNOWN && !delivery.waits().awaitsResult()
 				&& (delivery.isBegun() || Schedule.isFar(TimeUnit.NANOSECONDS.toMillis(until - nowNanos)));
 	}
 

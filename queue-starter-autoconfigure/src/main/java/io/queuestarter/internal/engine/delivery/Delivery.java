@@ -2,21 +2,20 @@ package io.queuestarter.internal.engine.delivery;
 
 import java.time.Duration;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptResultListener;
-import io.queuestarter.internal.engine.delivery.headers.Schedule;
-import io.queuestarter.internal.engine.delivery.range.AwaitedCalls;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
-import io.queuestarter.internal.engine.gate.Obstacle;
+import io.queuestarter.internal.engine.gate.Scope;
+import io.queuestarter.internal.engine.ledger.Digests;
 import io.queuestarter.internal.engine.outage.Circuit;
 
 /**
@@ -33,11 +32,19 @@ import io.queuestarter.internal.engine.outage.Circuit;
  * Between attempts, a record is <em>queued</em> for a slot, or <em>parked</em>: it waits
  * in memory for something else, such as its retry. Meanwhile its content can be
  * <em>dropped</em> from memory, and is then fetched again.
+ * <p>
+ * This class makes the changes of state. Its parts know the rest: the
+ * {@link PolledRecord}, the {@link FailedAttempts}, the {@link Waits}, the
+ * {@link OrderMarks} and the {@link FilterMarks}. All but the first are created when they
+ * are first needed.
  */
-public final class Delivery extends DeliveryHistory {
+public final class Delivery {
 
-	private static final AtomicReferenceFieldUpdater<Delivery, Object> STATE = AtomicReferenceFieldUpdater
-		.newUpdater(Delivery.class, Object.class, "state");
+	/** End of a wait that has no known end. */
+	public static final long NOT_KNOWN = Long.MAX_VALUE;
+
+	private static final AtomicReferenceFieldUpdater<Delivery, RecordState> STATE = AtomicReferenceFieldUpdater
+		.newUpdater(Delivery.class, RecordState.class, "state");
 
 	private static final AtomicReferenceFieldUpdater<Delivery, @Nullable Runnable> RELEASE_ACTION = AtomicReferenceFieldUpdater
 		.newUpdater(Delivery.class, Runnable.class, "releaseAction");
@@ -48,22 +55,19 @@ public final class Delivery extends DeliveryHistory {
 	private static final AtomicReferenceFieldUpdater<Delivery, Tracking> TRACKING = AtomicReferenceFieldUpdater
 		.newUpdater(Delivery.class, Tracking.class, "tracking");
 
+	private final PolledRecord polled;
+
 	/**
 	 * Its position in the ledger. Set once by the consumer thread, before the delivery is
 	 * dispatched.
 	 */
 	public long sequence;
 
-	/**
-	 * The open attempt, or else a {@link DeliveryState}. Any thread, by compare-and-set.
-	 */
-	private volatile Object state = DeliveryState.QUEUED;
+	/** Any thread, by compare-and-set. */
+	private volatile RecordState state = DeliveryState.QUEUED;
 
 	/** Volatile; the current or last attempt; null once settled or released. */
 	private volatile @Nullable Attempt attempt;
-
-	/** Volatile; see {@link #noteHold()}. */
-	private volatile boolean wasHeld;
 
 	/** Volatile; number of the attempt that {@link #forgetAttempt()} removed, or 0. */
 	private volatile int forgottenAttempt;
@@ -80,9 +84,6 @@ public final class Delivery extends DeliveryHistory {
 	/** Volatile; set shortly after the state says that the record is settled. */
 	private volatile boolean isSettledInLedger;
 
-	/** Volatile; see {@link #isOutOfLine()}. */
-	private volatile boolean isOutOfLine;
-
 	/** Any thread, atomically. */
 	private volatile Tracking tracking = Tracking.LEDGER;
 
@@ -92,10 +93,220 @@ public final class Delivery extends DeliveryHistory {
 	/** Set once by the consumer thread, before the delivery is dispatched. */
 	private @Nullable Runnable endAction;
 
+	/** Volatile; null while no attempt has failed. */
+	private volatile @Nullable FailedAttempts failures;
+
+	/** Volatile; written under this object's lock. */
+	private volatile @Nullable Waits waits;
+
+	/** Volatile; written under this object's lock. */
+	private volatile @Nullable OrderMarks order;
+
+	/** Volatile; written under this object's lock. */
+	private volatile @Nullable FilterMarks filters;
+
+	/** Set once by the consumer thread, before the delivery is dispatched. */
+	private Scope scope = Scope.LANE;
+
+	/** Set once, before the delivery is dispatched. */
+	private float cost;
+
+	/** Set with the tenant. */
+	private boolean waitsByTenant;
+
+	/** Set before the first attempt starts. */
+	private long startNumber;
+
+	/** Set before the first attempt starts. */
+	private long firstStartNanos;
+
 	public Delivery(PartitionRange range, ConsumerRecord<byte[], byte[]> record, RecordContext context, int size,
 			long admittedNanos) {
-		super(range, record, context, size, admittedNanos);
+		this.polled = new PolledRecord(this, range, record, context, size, admittedNanos);
 	}
+
+	// Its parts
+
+	public PolledRecord polled() {
+		return this.polled;
+	}
+
+	public Waits waits() {
+		Waits known = this.waits;
+		if (known != null) {
+			return known;
+		}
+		synchronized (this) {
+			this.waits = Objects.requireNonNullElseGet(this.waits, () -> new Waits(this));
+			return this.waits;
+		}
+	}
+
+	public OrderMarks order() {
+		OrderMarks known = this.order;
+		if (known != null) {
+			return known;
+		}
+		synchronized (this) {
+			this.order = Objects.requireNonNullElseGet(this.order, OrderMarks::new);
+			return this.order;
+		}
+	}
+
+	public FilterMarks filters() {
+		FilterMarks known = this.filters;
+		if (known != null) {
+			return known;
+		}
+		synchronized (this) {
+			this.filters = Objects.requireNonNullElseGet(this.filters, FilterMarks::new);
+			return this.filters;
+		}
+	}
+
+	/** The failed attempts, to be read only; see {@link #failedAttempts()}. */
+	public FailedAttempts failures() {
+		return Objects.requireNonNullElse(this.failures, FailedAttempts.NONE);
+	}
+
+	/**
+	 * Whether an attempt has failed on this instance. The failure of a whole batch is not
+	 * held against its records, unless a busy service or resource refused it.
+	 */
+	public boolean hasFailed() {
+		return failures().lastError() != null;
+	}
+
+	/**
+	 * Whether an attempt has failed, or was cancelled for a move, here or before a move.
+	 */
+	public boolean hasEverFailed() {
+		return hasFailed() || this.polled.history().attempts() > 0;
+	}
+
+	/**
+	 * Returns the failed attempts of the record, and creates that object on first use.
+	 * Only the thread that decides the result of an attempt may call this.
+	 */
+	public FailedAttempts failedAttempts() {
+		FailedAttempts current = this.failures;
+		if (current == null) {
+			current = new FailedAttempts(range().role().retryState(record()));
+			this.failures = current;
+		}
+		return current;
+	}
+
+	/** What the record waits for; null while it runs, and once it has ended. */
+	public @Nullable WaitReason waitsFor() {
+		return (this.state instanceof RecordState.InFlight || isEnded()) ? null : waits().waitsFor();
+	}
+
+	// What admission has found
+
+	/**
+	 * The span of offsets that tracks the record, in the partition from which it was
+	 * polled.
+	 */
+	public PartitionRange range() {
+		return this.polled.range;
+	}
+
+	/** Offset in the partition from which the record was polled. */
+	public long offset() {
+		return this.polled.offset;
+	}
+
+	/**
+	 * The source partition that the record was sent to. Its order and pause apply even if
+	 * the record waits in another topic.
+	 */
+	public TopicPartition source() {
+		return this.polled.source;
+	}
+
+	/** Lane and zone of the record. */
+	public RecordContext context() {
+		return this.polled.context;
+	}
+
+	/** The record as polled; null if it is dropped, settled or released. */
+	public @Nullable ConsumerRecord<byte[], byte[]> record() {
+		return this.polled.record();
+	}
+
+	/**
+	 * Sets the tenant. Must be called before the record is dispatched.
+	 * @param waitsByTenant whether the records of each tenant are dropped and fetched
+	 * again separately; otherwise tenants only share the slots
+	 */
+	public void tenant(String name, boolean waitsByTenant) {
+		this.waitsByTenant = waitsByTenant;
+		this.scope = new Scope(this.scope.key(), Digests.ifLong(name));
+	}
+
+	/** Sets the circuit key. Must be called before the record is dispatched. */
+	public void circuitKey(@Nullable String key) {
+		if (key != null) {
+			this.scope = new Scope(key, this.scope.tenant());
+		}
+	}
+
+	/** Its narrowest scope. */
+	public Scope scope() {
+		return this.scope;
+	}
+
+	/**
+	 * Tenant of the record.
+	 * @return its name; empty if it has none
+	 */
+	public String tenant() {
+		return this.scope.name();
+	}
+
+	/** Tenant of the record, or null if its lane has no header that names tenants. */
+	public @Nullable String tenantOrNull() {
+		return this.scope.tenant();
+	}
+
+	/**
+	 * Tenant with whose records this one is dropped and fetched again.
+	 * @return the tenant, or an empty text if tenants only share the slots
+	 */
+	public String waitingTenant() {
+		return this.waitsByTenant ? tenant() : "";
+	}
+
+	/**
+	 * What each attempt counts towards {@code dispatch.rate.cost}; 0 without that limit.
+	 */
+	public float cost() {
+		return this.cost;
+	}
+
+	public void setCost(float cost) {
+		this.cost = cost;
+	}
+
+	private void startedFirst(long number, long nowNanos) {
+		this.firstStartNanos = nowNanos;
+		this.startNumber = number;
+	}
+
+	/**
+	 * Orders the first starts in an ordered queue; 0 until an attempt has started.
+	 */
+	public long startNumber() {
+		return this.startNumber;
+	}
+
+	/** When its first attempt began here. It is valid once an attempt has started. */
+	public long firstStartNanos() {
+		return this.firstStartNanos;
+	}
+
+	// Its state
 
 	/**
 	 * Starts the next attempt of a queued record. If its content was dropped, the record
@@ -112,21 +323,21 @@ public final class Delivery extends DeliveryHistory {
 			requestRefetch();
 			return null;
 		}
-		FailedAttempts failed = failedAttemptsOrNull();
+		FailedAttempts failed = this.failures;
 		int number = attempts() + ((failed != null && failed.takeUncounted()) ? 0 : 1);
 		Attempt next = new Attempt(this, current, number, resultListener, slot, time, timeout.toNanos(), circuit);
 		if (before == null && this.forgottenAttempt == 0) {
-			startedFirst(circuit.nextStartNumber(), next.startedNanos());
+			startedFirst(circuit.nextStartNumber(), next.clock().startedNanos());
 		}
 		this.attempt = next;
-		if (!changeState(DeliveryState.QUEUED, next)) {
+		if (!changeState(DeliveryState.QUEUED, new RecordState.InFlight(next))) {
 			// An operator may have queued the record twice; the other attempt runs.
-			this.attempt = (this.state instanceof Attempt open) ? open : null;
+			this.attempt = (this.state instanceof RecordState.InFlight(Attempt open)) ? open : null;
 			return null;
 		}
 		if (record() == null) {
 			// The consumer thread has just dropped it.
-			restore(current);
+			polled().restore(current);
 		}
 		return next;
 	}
@@ -134,7 +345,7 @@ public final class Delivery extends DeliveryHistory {
 	/** Number of the current or last attempt, including those before a move. */
 	public int attempts() {
 		Attempt last = this.attempt;
-		return (last != null) ? last.attempt() : Math.max(this.forgottenAttempt, history().attempts());
+		return (last != null) ? last.attempt() : Math.max(this.forgottenAttempt, polled().history().attempts());
 	}
 
 	/**
@@ -144,14 +355,14 @@ public final class Delivery extends DeliveryHistory {
 	public void forgetAttempt() {
 		Attempt last = this.attempt;
 		// An attempt whose handler has not returned may be starting just now.
-		if (last != null && last.hasLeft() && isWaiting()) {
+		if (last != null && last.cancellation().hasLeft() && isWaiting()) {
 			this.forgottenCircuit = last.circuit();
 			this.forgottenAttempt = last.attempt();
 			this.begun = true;
 			ATTEMPT.compareAndSet(this, last, null);
-			FailedAttempts failed = failedAttemptsOrNull();
+			FailedAttempts failed = this.failures;
 			// In an ordered queue, the message explains why a whole key waits.
-			if (failed != null && !hasOrderKey()) {
+			if (failed != null && !polled().hasOrderKey()) {
 				failed.forgetMessage();
 			}
 		}
@@ -172,7 +383,7 @@ public final class Delivery extends DeliveryHistory {
 	 */
 	public boolean rejoinsBatches(long nowNanos) {
 		Circuit circuit = lastCircuit();
-		Long failed = lastFailedNanos();
+		Long failed = failures().lastFailedNanos();
 		if (circuit != null && failed != null && (circuit.pauseOf(tenantOrNull()).isPaused()
 				|| circuit.nanosSinceLastPause(tenantOrNull(), nowNanos) < nowNanos - failed)) {
 			failedAttempts().membership().paused();
@@ -181,17 +392,17 @@ public final class Delivery extends DeliveryHistory {
 	}
 
 	private boolean sharesBatches() {
-		FailedAttempts failed = failedAttemptsOrNull();
-		return failed != null && failed.membership().shares();
+		return failures().membership().shares();
 	}
 
 	/**
-	 * A retry that was fetched again runs alone, and within the quota for retries, unless
-	 * it {@linkplain #rejoinsBatches rejoins batches}.
+	 * The queue in which the record waits for a slot, or null if this instance does not
+	 * serve its lane. A retry that was fetched again runs alone, and within the quota for
+	 * retries, unless it {@linkplain #rejoinsBatches rejoins batches}.
 	 */
-	@Override
 	public @Nullable TaskQueue<Delivery> queue() {
-		return (this.forgottenAttempt > 0 && !sharesBatches()) ? range().queues().of(context(), true) : super.queue();
+		return range().queues()
+			.of(context(), this.polled.history().attempts() > 0 || (this.forgottenAttempt > 0 && !sharesBatches()));
 	}
 
 	/** Lets a queued record wait until its content is fetched again. */
@@ -213,17 +424,8 @@ public final class Delivery extends DeliveryHistory {
 		if (this.state != from) {
 			return false;
 		}
-		noteWait(why, until);
+		waits().noteWait(why, until);
 		return move(from, DeliveryState.WAITING);
-	}
-
-	/**
-	 * Fetches a dropped record for an action that needs its content.
-	 * @param action runs when the content is back
-	 * @return {@code false} if the record is not dropped; the action does not run then
-	 */
-	public boolean refetchThen(Runnable action) {
-		return onRestore(action) && range().refetchRequests().add(this);
 	}
 
 	/**
@@ -231,32 +433,35 @@ public final class Delivery extends DeliveryHistory {
 	 * @param needsContent whether to leave a dropped record alone
 	 * @return {@code true} if it is {@link DeliveryState#DECIDING} now
 	 */
-	public synchronized boolean claimWaiting(boolean needsContent) {
-		if (needsContent && isDropped()) {
-			return false;
+	public boolean claimWaiting(boolean needsContent) {
+		// The content is dropped under the same lock.
+		synchronized (this.polled) {
+			if (needsContent && polled().isDropped()) {
+				return false;
+			}
+			boolean isTaken = move(DeliveryState.WAITING, DeliveryState.DECIDING)
+					|| move(DeliveryState.QUEUED, DeliveryState.DECIDING)
+					|| move(DeliveryState.COPY_FAILED, DeliveryState.DECIDING);
+			if (isTaken) {
+				runReleaseAction();
+			}
+			return isTaken;
 		}
-		boolean isTaken = move(DeliveryState.WAITING, DeliveryState.DECIDING)
-				|| move(DeliveryState.QUEUED, DeliveryState.DECIDING)
-				|| move(DeliveryState.COPY_FAILED, DeliveryState.DECIDING);
-		if (isTaken) {
-			runReleaseAction();
-		}
-		return isTaken;
 	}
 
-	@Override
+	/** Whether the record waits, and keeps no attempt that refers to its content. */
 	boolean isWaitingWithoutAttempt() {
 		return isWaiting() && this.attempt == null;
 	}
 
 	private boolean isWaiting() {
-		Object current = this.state;
+		RecordState current = this.state;
 		return current == DeliveryState.QUEUED || current == DeliveryState.WAITING;
 	}
 
 	/** Whether the attempt's result is still undecided. */
 	public boolean isOpen(Attempt open) {
-		return this.state == open;
+		return this.state instanceof RecordState.InFlight(Attempt running) && running == open;
 	}
 
 	/**
@@ -264,7 +469,7 @@ public final class Delivery extends DeliveryHistory {
 	 * @return {@code false} if the result was already decided
 	 */
 	public boolean claim(Attempt open) {
-		return changeState(open, DeliveryState.DECIDING);
+		return endAttempt(open, DeliveryState.DECIDING);
 	}
 
 	/**
@@ -279,16 +484,17 @@ public final class Delivery extends DeliveryHistory {
 	/**
 	 * Makes every transition. The check runs only with assertions on, as in all tests.
 	 */
-	private boolean changeState(Object from, Object to) {
-		assert stateOf(from).successors().contains(stateOf(to)) : stateOf(from) + " must not change to " + stateOf(to);
+	private boolean changeState(RecordState from, RecordState to) {
+		assert from.named().successors().contains(to.named()) : from.named() + " must not change to " + to.named();
 		if (to == DeliveryState.COPYING) {
 			this.mayHaveCopy = true;
 		}
 		return STATE.compareAndSet(this, from, to);
 	}
 
-	private static DeliveryState stateOf(Object stateOrAttempt) {
-		return (stateOrAttempt instanceof DeliveryState named) ? named : DeliveryState.IN_FLIGHT;
+	private boolean endAttempt(Attempt open, DeliveryState to) {
+		RecordState current = this.state;
+		return current instanceof RecordState.InFlight(Attempt running) && running == open && changeState(current, to);
 	}
 
 	/**
@@ -297,11 +503,11 @@ public final class Delivery extends DeliveryHistory {
 	 * @return {@code false} if the result was already decided; nothing changes then
 	 */
 	public boolean settle(Attempt open) {
-		boolean first = changeState(open, DeliveryState.SETTLED);
+		boolean first = endAttempt(open, DeliveryState.SETTLED);
 		if (first) {
 			settled();
 			// The worker may have released the slot before the ledger was updated.
-			if (open.isSlotClaimed()) {
+			if (open.hold().isSlotClaimed()) {
 				unblockKey();
 			}
 		}
@@ -341,25 +547,14 @@ public final class Delivery extends DeliveryHistory {
 	 * out of line, it must not overtake the backlog of a deferred key.
 	 */
 	public void requeue(TaskQueue<Delivery> queue) {
-		if (this.isOutOfLine) {
-			this.isOutOfLine = false;
+		OrderMarks marks = this.order;
+		if (marks != null && marks.isOutOfLine()) {
+			marks.setOutOfLine(false);
 			range().backlogs().holdOr(this, () -> queue.resubmit(this));
 		}
 		else {
 			queue.resubmit(this);
 		}
-	}
-
-	/**
-	 * Whether the record has no place among those of its key in the dispatcher, as while
-	 * it waits for its scheduled time.
-	 */
-	public boolean isOutOfLine() {
-		return this.isOutOfLine;
-	}
-
-	public void setOutOfLine(boolean isOutOfLine) {
-		this.isOutOfLine = isOutOfLine;
 	}
 
 	private void settled() {
@@ -422,16 +617,16 @@ public final class Delivery extends DeliveryHistory {
 	 */
 	public boolean release() {
 		while (!releaseIfIdle()) {
-			Object current = this.state;
-			if ((current instanceof Attempt || current == DeliveryState.COPYING || current == DeliveryState.DECIDING)
-					&& release(current)) {
+			RecordState current = this.state;
+			if ((current instanceof RecordState.InFlight || current == DeliveryState.COPYING
+					|| current == DeliveryState.DECIDING) && release(current)) {
 				return true;
 			}
 		}
 		return false;
 	}
 
-	private boolean release(Object from) {
+	private boolean release(RecordState from) {
 		if (!changeState(from, DeliveryState.RELEASED)) {
 			return false;
 		}
@@ -440,7 +635,7 @@ public final class Delivery extends DeliveryHistory {
 		range().released(this);
 		ended();
 		runReleaseAction();
-		if (from instanceof Attempt open) {
+		if (from instanceof RecordState.InFlight(Attempt open)) {
 			open.abandon();
 		}
 		else {
@@ -480,9 +675,9 @@ public final class Delivery extends DeliveryHistory {
 		}
 	}
 
-	@Override
+	/** Whether the record is settled, or was released unsettled. */
 	public boolean isEnded() {
-		Object current = this.state;
+		RecordState current = this.state;
 		return current == DeliveryState.SETTLED || current == DeliveryState.COPIED || current == DeliveryState.RELEASED;
 	}
 
@@ -506,7 +701,7 @@ public final class Delivery extends DeliveryHistory {
 	}
 
 	public DeliveryState state() {
-		return stateOf(this.state);
+		return this.state.named();
 	}
 
 	/**
@@ -518,155 +713,9 @@ public final class Delivery extends DeliveryHistory {
 		return this.attempt;
 	}
 
-	/**
-	 * What the record waits for.
-	 * @return the reason, or {@code null} while it runs and once it has ended
-	 */
-	public @Nullable WaitReason waitsFor() {
-		TaskQueue<Delivery> queue = queue();
-		return switch (state()) {
-			case QUEUED -> (queue != null) ? WaitReason.of(queue.obstacle(this)) : reason();
-			case WAITING, COPYING, COPY_FAILED -> reason();
-			case IN_FLIGHT, DECIDING, SETTLED, COPIED, RELEASED -> null;
-		};
-	}
-
-	/**
-	 * Whether it waits only because its tenant is paused, has used up its rate, or is
-	 * busy. That may last for hours, while other records run.
-	 */
-	public boolean isHeldForTenant() {
-		Obstacle closed = closedInTurn();
-		return closed != null && closed.holds() && Objects.requireNonNull(queue()).obstacle(this) == closed;
-	}
-
-	/** Whether an operator has paused its tenant, or that tenant's rate is zero. */
-	public boolean isTenantPaused() {
-		return closedBy() == Obstacle.SCOPE_PAUSE;
-	}
-
-	/** Why the gate would not let it start now, whatever its state is; or null. */
-	public @Nullable Obstacle closedBy() {
-		TaskQueue<Delivery> queue = queue();
-		return (queue != null) ? queue.closedBy(this) : null;
-	}
-
-	/** Why it waits in a closed line, or null if it does not. */
-	private @Nullable Obstacle closedInTurn() {
-		TaskQueue<Delivery> queue = queue();
-		Obstacle closed = (queue != null && this.state == DeliveryState.QUEUED && !queue.isPaused())
-				? queue.closedBy(this) : null;
-		return (queue == null || closed == null || queue.isFollower(this)) ? null : closed;
-	}
-
-	/** What it is parked for, outside the dispatcher or in a closed line; or null. */
-	public @Nullable WaitReason parkedFor() {
-		if (this.state == DeliveryState.WAITING) {
-			return reason();
-		}
-		Obstacle closed = closedInTurn();
-		return (closed != null && closed.parks()) ? WaitReason.of(closed) : null;
-	}
-
-	/** Whether it waits for something that no free slot ends, such as a retry or an outage. */
-	public boolean isParked() {
-		return this.state == DeliveryState.WAITING || parkedFor() != null;
-	}
-
-	/** Whether it is queued, and not {@linkplain #isParked() parked} by the gate. */
-	public boolean isQueued() {
-		return this.state == DeliveryState.QUEUED && parkedFor() == null;
-	}
-
-	/** When its wait ends, or {@link #NOT_KNOWN} unless it waits for a time. */
-	public long parkedUntil() {
-		return (this.state == DeliveryState.WAITING) ? waitsUntil() : NOT_KNOWN;
-	}
-
 	/** Whether it was processed or skipped. */
 	public boolean isSettled() {
 		return this.state == DeliveryState.SETTLED;
-	}
-
-	/** Notes that its tenant was held while it waited for a slot. */
-	public void noteHold() {
-		this.wasHeld = true;
-	}
-
-	/**
-	 * Ends the wait that began when it was queued. If its tenant was held meanwhile, that
-	 * wait does not count as time in which it has been failing. Only the thread that
-	 * decides about the record may call this.
-	 * @param endNanos when the wait has ended
-	 */
-	public void endWait(long endNanos, TimeSource time) {
-		boolean isHeldCopy = this.wasHeld && !hasFailed() && hasEverFailed();
-		failedAttempts().endWait(this.wasHeld, endNanos,
-				isHeldCopy ? nanosDue(time) - (time.nanoTime() - endNanos) : 0);
-		this.wasHeld = false;
-	}
-
-	/** The time since this copy was written, or since its due time if that is later. */
-	private long nanosDue(TimeSource time) {
-		ConsumerRecord<byte[], byte[]> record = record();
-		long due = (record != null) ? Schedule.dueMillis(record, time) : 0;
-		return TimeUnit.MILLISECONDS
-			.toNanos(Math.min(time.brokerNow().toEpochMilli() - timestamp(), time.now().toEpochMilli() - due));
-	}
-
-	/**
-	 * Whether the former owner of its partition may still run it, or has a result for it.
-	 */
-	public boolean isWithFormerOwner() {
-		AwaitedCalls calls = range().ranges().awaitedCalls();
-		return calls != null && calls.covers(this);
-	}
-
-	/**
-	 * Whether its adopted listener has returned, but the asynchronous result or
-	 * acknowledgment is outstanding.
-	 */
-	public boolean awaitsResult() {
-		return isParkedFor(WaitReason.RESULT);
-	}
-
-	/**
-	 * Whether it {@link #awaitsResult() awaits its result}, but the next record of its
-	 * key does not.
-	 */
-	public boolean awaitsResultAlone() {
-		if (!awaitsResult()) {
-			return false;
-		}
-		// Without an attempt, it has just ended, and the ledger may not have it yet.
-		Attempt last = this.attempt;
-		return last != null && !last.hasLaterWork();
-	}
-
-	/**
-	 * Whether it is the first record of its key, or shared a failed batch with that
-	 * record, and is not about to run. No call uses its content any more.
-	 */
-	public boolean isHeldUp() {
-		Attempt last = this.attempt;
-		boolean isParked = isParked();
-		WaitReason reason = (isParked || isBegun()) ? waitsFor() : null;
-		return reason != null && (last == null || last.hasEnded()) && switch (reason) {
-			case RETRY, RETRY_AFTER, OUTAGE, CALL -> true;
-			case KEY, PAUSE -> isBegun();
-			// Without an attempt, it has just been fetched, and waits for its turn.
-			case SLOT, TENANT -> last != null && (isParked || reason == WaitReason.TENANT);
-			default -> false;
-		};
-	}
-
-	public boolean isParkedFor(WaitReason reason) {
-		return (this.state == DeliveryState.WAITING) ? waitedFor(reason) : reason.isOfGate() && parkedFor() == reason;
-	}
-
-	/** Whether it waits in memory for its scheduled time. */
-	public boolean awaitsSchedule() {
-		return isParkedFor(WaitReason.SCHEDULE);
 	}
 
 	/** Whether it is an unfinished record of a backlog outside the ledger. */
@@ -685,6 +734,11 @@ public final class Delivery extends DeliveryHistory {
 	/** Notes the end of the record, and returns who has tracked it. */
 	public Tracking endTracking() {
 		return TRACKING.getAndSet(this, Tracking.ENDED);
+	}
+
+	@Override
+	public String toString() {
+		return range().partition() + "@" + offset();
 	}
 
 }

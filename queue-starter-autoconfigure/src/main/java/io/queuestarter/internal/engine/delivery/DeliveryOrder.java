@@ -32,7 +32,7 @@ public record DeliveryOrder(boolean byKey) implements TaskOrder<Delivery> {
 
 	@Override
 	public @Nullable Object keyOf(Delivery delivery) {
-		return this.byKey ? delivery.orderKey() : delivery.source();
+		return this.byKey ? delivery.polled().orderKey() : delivery.source();
 	}
 
 	/**
@@ -42,23 +42,23 @@ public record DeliveryOrder(boolean byKey) implements TaskOrder<Delivery> {
 	 */
 	@Override
 	public boolean isFinished(Delivery delivery) {
-		return delivery.isEndedInLedger() || delivery.awaitsResultAlone();
+		return delivery.isEndedInLedger() || delivery.waits().awaitsResultAlone();
 	}
 
 	/** Consumer thread only. */
 	@Override
 	public boolean wouldRepeat(Delivery delivery) {
-		return delivery.isDeferrable() && delivery.isEnded();
+		return delivery.order().isDeferrable() && delivery.isEnded();
 	}
 
 	@Override
 	public boolean mayOvertake(Delivery delivery) {
-		return delivery.goesBeforeWaiting() || delivery.isMovedAside();
+		return delivery.polled().goesBeforeWaiting() || delivery.polled().isMovedAside();
 	}
 
 	@Override
 	public long positionOf(Delivery delivery) {
-		return delivery.sourceOffset();
+		return delivery.polled().sourceOffset();
 	}
 
 	/**
@@ -75,7 +75,7 @@ public record DeliveryOrder(boolean byKey) implements TaskOrder<Delivery> {
 	 * dropped.
 	 */
 	public static long digestOf(Delivery delivery) {
-		return digestOfKey(Objects.requireNonNull(delivery.orderKey()));
+		return digestOfKey(Objects.requireNonNull(delivery.polled().orderKey()));
 	}
 
 	/** The digest of a result of {@link #keyOf(TopicPartition, byte[])}. */

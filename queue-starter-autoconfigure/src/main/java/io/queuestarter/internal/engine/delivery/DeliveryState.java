@@ -8,9 +8,9 @@ import java.util.Set;
  * succeeds at once goes from {@link #QUEUED} through {@link #IN_FLIGHT} to
  * {@link #SETTLED}.
  */
-public enum DeliveryState {
+public enum DeliveryState implements RecordState {
 
-	/** Is in the dispatcher's queue, and starts when it gets a slot. */
+	/** Is in the dispatcher, and starts when the gate lets it have a slot. */
 	QUEUED("QUEUED"),
 
 	/** The handler runs, or its asynchronous result is awaited. */
@@ -23,8 +23,8 @@ public enum DeliveryState {
 	DECIDING("DECIDED"),
 
 	/**
-	 * Is parked outside the dispatcher's queue, for example until a retry or the end of a
-	 * pause. Its {@link WaitReason} says why.
+	 * Is parked outside the dispatcher's queue, for example until its retry. Its
+	 * {@link WaitReason} says why.
 	 */
 	WAITING("BACKOFF"),
 
@@ -53,6 +53,11 @@ public enum DeliveryState {
 
 	DeliveryState(String reportedName) {
 		this.reportedName = reportedName;
+	}
+
+	@Override
+	public DeliveryState named() {
+		return this;
 	}
 
 	/**

@@ -1,5 +1,6 @@
 package io.queuestarter.internal.engine.delivery;
 
+import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
@@ -20,6 +21,9 @@ import io.queuestarter.internal.engine.delivery.headers.RetryState;
  * slightly older values.
  */
 public final class FailedAttempts {
+
+	/** Those of a record without a failure. It must not be changed. */
+	static final FailedAttempts NONE = new FailedAttempts(null);
 
 	/** Volatile; shown to operators. */
 	private volatile @Nullable String lastError;
@@ -145,7 +149,8 @@ public final class FailedAttempts {
 		this.lastError = Errors.describe(error);
 	}
 
-	@Nullable ErrorMessage lastMessage() {
+	/** The message of the last failure, or null. */
+	public @Nullable ErrorMessage lastMessage() {
 		return this.lastMessage;
 	}
 
@@ -164,7 +169,8 @@ public final class FailedAttempts {
 		this.lastEndNanos = nowNanos;
 	}
 
-	@Nullable Long lastEndNanos() {
+	/** End of the last attempt that has failed here, or null. */
+	public @Nullable Long lastFailedNanos() {
 		return this.lastEndNanos;
 	}
 
@@ -219,7 +225,8 @@ public final class FailedAttempts {
 		this.decision = reason;
 	}
 
-	@Nullable String decision() {
+	/** Why the record was retried or dead-lettered after its last failure, or null. */
+	public @Nullable String lastDecision() {
 		return this.decision;
 	}
 
@@ -324,11 +331,15 @@ public final class FailedAttempts {
 	}
 
 	/**
-	 * Failure of the last attempt.
-	 * @return exception class and location, or {@code null} if no attempt failed
+	 * Class and location of the last attempt's exception, or null if no attempt failed.
 	 */
 	public @Nullable String lastError() {
 		return this.lastError;
+	}
+
+	/** Time since the start of the first attempt that has failed here, or null. */
+	public @Nullable Duration failingFor(long nowNanos) {
+		return isEmpty() ? null : Duration.ofNanos(nowNanos - this.firstStartNanos);
 	}
 
 }

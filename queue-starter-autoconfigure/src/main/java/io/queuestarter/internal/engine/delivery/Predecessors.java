@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param sinceNanos when the first of them was polled
  * @param hasFailure whether one of them has failed
  * @param refusedUntilNanos the end of the delay after a refusal by a busy service, or
- * {@link DeliveryHistory#NOT_KNOWN} without one
+ * {@link Delivery#NOT_KNOWN} without one
  * @param failingSinceNanos the start of their first failed attempt, or null without one.
  * Asking for a delay is no failure, and ends the failures before it
  */
@@ -21,12 +21,12 @@ public record Predecessors(int count, long sinceNanos, boolean hasFailure, long 
 	/** A superseded record and its own predecessors. */
 	public static Predecessors of(Delivery older) {
 		boolean isRefused = older.hasFailed() && older.failedAttempts().isOnlyRefused();
-		Predecessors own = new Predecessors(1, older.admittedNanos(), older.hasFailed(),
-				isRefused ? older.waitsUntil() : DeliveryHistory.NOT_KNOWN,
+		Predecessors own = new Predecessors(1, older.polled().admittedNanos(), older.hasFailed(),
+				isRefused ? older.waits().waitsUntil() : Delivery.NOT_KNOWN,
 				older.hasFailed() ? older.failedAttempts().firstStartNanos() : null);
-		Predecessors earlier = older.predecessors();
+		Predecessors earlier = older.order().predecessors();
 		Predecessors all = (earlier != null) ? own.after(earlier) : own;
-		return older.waitedFor(WaitReason.RETRY_AFTER)
+		return older.waits().waitedFor(WaitReason.RETRY_AFTER)
 				? new Predecessors(all.count, all.sinceNanos, all.hasFailure, all.refusedUntilNanos, null) : all;
 	}
 
@@ -35,8 +35,7 @@ public record Predecessors(int count, long sinceNanos, boolean hasFailure, long 
 		return new Predecessors(Math.clamp((long) this.count + earlier.count, 1, Integer.MAX_VALUE),
 				(earlier.sinceNanos - this.sinceNanos < 0) ? earlier.sinceNanos : this.sinceNanos,
 				this.hasFailure || earlier.hasFailure,
-				(this.refusedUntilNanos != DeliveryHistory.NOT_KNOWN) ? this.refusedUntilNanos
-						: earlier.refusedUntilNanos,
+				(this.refusedUntilNanos != Delivery.NOT_KNOWN) ? this.refusedUntilNanos : earlier.refusedUntilNanos,
 				(earlier.failingSinceNanos != null) ? earlier.failingSinceNanos : this.failingSinceNanos);
 	}
 

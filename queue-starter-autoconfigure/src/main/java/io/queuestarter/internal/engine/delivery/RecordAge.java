@@ -22,11 +22,11 @@ public record RecordAge(Duration delay, boolean followsSchedules, TimeSource tim
 
 	/** The age in milliseconds, which is 0 until the record is due; or {@link #NONE}. */
 	public long millisOf(Delivery delivery, ConsumerRecord<byte[], byte[]> record) {
-		long timestamp = delivery.sourceTimestamp();
-		if (timestamp <= 0 || delivery.history().merges() > 0) {
+		long timestamp = delivery.polled().sourceTimestamp();
+		if (timestamp <= 0 || delivery.polled().history().merges() > 0) {
 			return NONE;
 		}
-		long scheduled = !this.followsSchedules ? 0 : (delivery.copiedFrom() != null)
+		long scheduled = !this.followsSchedules ? 0 : (delivery.polled().copiedFrom() != null)
 				? Schedule.originalDueMillis(record, this.time) : Schedule.dueMillis(record, this.time);
 		long age = this.time.brokerNow().toEpochMilli() - timestamp;
 		return Math.max(0, age - Math.max(this.delay.toMillis(), scheduled - timestamp));

@@ -20,8 +20,7 @@ public final class StartRequest {
 
 	private final Consumer<Delivery> dispatch;
 
-	public StartRequest(Delivery delivery, boolean isOrdered,
-			Consumer<Delivery> dispatch) {
+	public StartRequest(Delivery delivery, boolean isOrdered, Consumer<Delivery> dispatch) {
 		this.delivery = delivery;
 		this.record = delivery.record();
 		this.isOrdered = isOrdered;

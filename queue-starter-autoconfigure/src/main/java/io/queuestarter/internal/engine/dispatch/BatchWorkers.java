@@ -174,7 +174,8 @@ final class BatchWorkers<T> {
 			fill(batch);
 			return shouldLinger(batch, this.lingerNanos);
 		}
-		// Dead letters that a job runs again have no regular queue, but form batches among
+		// Dead letters that a job runs again have no regular queue, but form batches
+		// among
 		// themselves.
 		Predicate<TaskQueue<T>> isSame = (queue) -> queue == first.queue && queue.batched
 				&& this.dispatcher.hasQuotaLeft(queue);
@@ -207,7 +208,9 @@ final class BatchWorkers<T> {
 	}
 
 	/**
-	 * Whether a batch should wait for more tasks. It does not wait if the scope of its first task may not take the free slots, because further tasks of that scope could not join. A rate does not count, because it may allow further tasks in a moment.
+	 * Whether a batch should wait for more tasks. It does not wait if the scope of its
+	 * first task may not take the free slots, because further tasks of that scope could
+	 * not join. A rate does not count, because it may allow further tasks in a moment.
 	 */
 	private boolean shouldLinger(List<TaskInSlot<T>> batch, long nanos) {
 		T first = batch.getFirst().task();
@@ -228,8 +231,8 @@ final class BatchWorkers<T> {
 	}
 
 	/**
-	 * Fills a batch, first with tasks that wait for the keys in the batch, then with tasks
-	 * of all regular queues in turn.
+	 * Fills a batch, first with tasks that wait for the keys in the batch, then with
+	 * tasks of all regular queues in turn.
 	 */
 	private void fill(List<TaskInSlot<T>> batch) {
 		for (int member = 0; member < batch.size(); member++) {
@@ -258,7 +261,8 @@ final class BatchWorkers<T> {
 	private void addFollowers(List<TaskInSlot<T>> batch, TaskInSlot<T> member) {
 		KeyOrdering<T> keys = this.dispatcher.keyOrdering;
 		while (keys != null && canAddTo(batch)) {
-			Entry<T> follower = keys.join(this.dispatcher.slots.get(member.slot()).occupant(), this.dispatcher::mayStart);
+			Entry<T> follower = keys.join(this.dispatcher.slots.get(member.slot()).occupant(),
+					this.dispatcher::mayStart);
 			if (follower == null) {
 				return;
 			}

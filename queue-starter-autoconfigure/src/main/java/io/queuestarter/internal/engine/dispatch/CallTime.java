@@ -3,8 +3,8 @@ package io.queuestarter.internal.engine.dispatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The average time for which the handler calls of a scope occupy a slot. The
- * queue compares these times to find slow scopes that delay quick ones.
+ * The average time for which the handler calls of a scope occupy a slot. The queue
+ * compares these times to find slow scopes that delay quick ones.
  *
  * @param recentNanos average over the last seconds; at most two seconds
  * @param usualNanos average over the last half minute, in which a brief slowdown hardly

@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A list whose members hold the links, so that each can leave in constant time. Unlike a
- * collection, it can be read while it changes; the result is then worthless, but harmless.
- * The {@link Dispatcher}'s lock guards all changes.
+ * collection, it can be read while it changes; the result is then worthless, but
+ * harmless. The {@link Dispatcher}'s lock guards all changes.
  */
 class Chain<L extends Chain.Link<L>> {
 

@@ -32,9 +32,9 @@ import io.queuestarter.internal.engine.gate.Usage;
  * take {@link Turns} for the slots.
  * <p>
  * A <em>regular</em> queue holds first attempts and may use all slots. A
- * <em>secondary</em> queue, such as that of the retries, may use only a quota of the slots
- * while regular tasks wait. When the number of waiting tasks falls to a <em>low mark</em>,
- * a listener is called, so that the consumer can add more records.
+ * <em>secondary</em> queue, such as that of the retries, may use only a quota of the
+ * slots while regular tasks wait. When the number of waiting tasks falls to a <em>low
+ * mark</em>, a listener is called, so that the consumer can add more records.
  */
 /*
  * A worker runs one task after the other and ends when no task waits. New workers start
@@ -110,7 +110,9 @@ public final class Dispatcher<T> {
 	/** Volatile; null while workers must take the lock. */
 	private volatile @Nullable Run<T> run;
 
-	/** Follows what the last run has used, so that planning costs little for each task. */
+	/**
+	 * Follows what the last run has used, so that planning costs little for each task.
+	 */
 	private int planLength = MIN_PLAN_LENGTH;
 
 	/** How often the lock was taken. */
@@ -127,14 +129,15 @@ public final class Dispatcher<T> {
 	 * @param lowMark number of waiting tasks at which the listener is called
 	 * @param workers starts a worker; workers are started only for free slots
 	 * @param runner runs a task
-	 * @param lowMarkListener called when the number of waiting tasks drops to the common low
-	 * mark or to that of a queue; runs on any thread, and must be fast
-	 * @param order which tasks must run one after the other, or {@code null}; tasks that wait
-	 * for their key do not count as waiting for a slot, and tasks with the same key may share
-	 * a batch
-	 * @param batching batch settings, which replace {@code runner}; or {@code null} to run
-	 * each task alone
-	 * @param scoping the scopes of the tasks, or {@code null} if all have that of the lane
+	 * @param lowMarkListener called when the number of waiting tasks drops to the common
+	 * low mark or to that of a queue; runs on any thread, and must be fast
+	 * @param order which tasks must run one after the other, or {@code null}; tasks that
+	 * wait for their key do not count as waiting for a slot, and tasks with the same key
+	 * may share a batch
+	 * @param batching batch settings, which replace {@code runner}; or {@code null} to
+	 * run each task alone
+	 * @param scoping the scopes of the tasks, or {@code null} if all have that of the
+	 * lane
 	 */
 	public Dispatcher(int maxInFlight, int lowMark, Executor workers, TaskRunner<T> runner, Runnable lowMarkListener,
 			@Nullable TaskOrder<T> order, @Nullable Batching<T> batching, @Nullable Scoping<T> scoping) {
@@ -297,8 +300,8 @@ public final class Dispatcher<T> {
 	// Slots
 
 	/**
-	 * Releases the slot of a task that finished asynchronously. If no worker can be started,
-	 * {@link #catchUp()} tries again.
+	 * Releases the slot of a task that finished asynchronously. If no worker can be
+	 * started, {@link #catchUp()} tries again.
 	 * @param slot the slot of a run that returned {@code false}; release it only once
 	 */
 	public void release(int slot) {
@@ -448,8 +451,8 @@ public final class Dispatcher<T> {
 
 	/**
 	 * Updates the reserve for small scopes, and starts workers that could not be started
-	 * before. Call it regularly: {@link #release(int)} hides such failures, because it may
-	 * run on a thread of the handler.
+	 * before. Call it regularly: {@link #release(int)} hides such failures, because it
+	 * may run on a thread of the handler.
 	 */
 	public void catchUp() {
 		this.workers.start(read(() -> {
@@ -459,7 +462,8 @@ public final class Dispatcher<T> {
 	}
 
 	/**
-	 * Starts the workers that the {@link CallGate} allows now, without waiting for the lock.
+	 * Starts the workers that the {@link CallGate} allows now, without waiting for the
+	 * lock.
 	 * @return {@code false} if the caller must try again
 	 */
 	public boolean tryCatchUp() {
@@ -477,14 +481,16 @@ public final class Dispatcher<T> {
 		return this.pause.isPaused;
 	}
 
-	/** Number of tasks in regular queues that wait for a slot; may be slightly outdated. */
+	/**
+	 * Number of tasks in regular queues that wait for a slot; may be slightly outdated.
+	 */
 	public int waiting() {
 		return withoutClaimed(this.counts.regular());
 	}
 
 	/**
-	 * Number of waiting tasks that count towards the common record buffer, which limits how
-	 * far polling runs ahead; may be slightly outdated.
+	 * Number of waiting tasks that count towards the common record buffer, which limits
+	 * how far polling runs ahead; may be slightly outdated.
 	 */
 	public int buffered() {
 		return withoutClaimed(this.counts.buffered());
@@ -508,7 +514,9 @@ public final class Dispatcher<T> {
 		return this.counts.parked();
 	}
 
-	/** Number of tasks that wait for another task with the same key; 0 without an order. */
+	/**
+	 * Number of tasks that wait for another task with the same key; 0 without an order.
+	 */
 	public int waitingForKey() {
 		return readKeys(KeyOrdering::waiting, 0);
 	}
@@ -563,8 +571,8 @@ public final class Dispatcher<T> {
 	}
 
 	/**
-	 * The load of each scope that has a share of the slots, and of a limited number that had
-	 * a slot recently.
+	 * The load of each scope that has a share of the slots, and of a limited number that
+	 * had a slot recently.
 	 */
 	public List<ShareLoad> shares() {
 		return read(() -> this.turns.usage.loads((name) -> this.lines.waitingOf(new Scope(null, name))));
@@ -744,7 +752,9 @@ public final class Dispatcher<T> {
 		return (keys != null) ? read(() -> reader.apply(keys)) : withoutOrder;
 	}
 
-	/** Takes the lock and changes state. Then starts workers for tasks that may run now. */
+	/**
+	 * Takes the lock and changes state. Then starts workers for tasks that may run now.
+	 */
 	public void change(Runnable change) {
 		lock();
 		try {

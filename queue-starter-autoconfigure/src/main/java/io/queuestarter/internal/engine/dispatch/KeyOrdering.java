@@ -78,7 +78,8 @@ final class KeyOrdering<T> {
 			KeyState<T> key = isSupersedable(task) ? keyOf(task) : null;
 			Entry<T> last = (key != null) ? key.last : null;
 			// The last follower stands for all that were submitted with it.
-			if (key != null && last != null && (last.task == task || key.owner == task || key.companion(task) != null)) {
+			if (key != null && last != null
+					&& (last.task == task || key.owner == task || key.companion(task) != null)) {
 				claimSuperseded(key, rule, claimed);
 			}
 		}
@@ -121,7 +122,8 @@ final class KeyOrdering<T> {
 				key = new KeyState<>(id, task);
 				this.keys.put(id, key);
 			}
-			// A retried task still owns its key. It waits only until its last call, and those
+			// A retried task still owns its key. It waits only until its last call, and
+			// those
 			// of its companions, have returned.
 			if (key == null || (key.owner == task && key.slots == 0)) {
 				queue(new Entry<>(task, queue, key), null);
@@ -138,7 +140,8 @@ final class KeyOrdering<T> {
 	 */
 	private void queue(Entry<T> submitted, @Nullable Entry<T> place) {
 		TaskQueue<T> inherited = (this.superseding != null) ? this.superseding.inheritedQueue(submitted.task) : null;
-		Entry<T> entry = (inherited != null && !inherited.closed) ? new Entry<>(submitted.task, inherited, submitted.key) : submitted;
+		Entry<T> entry = (inherited != null && !inherited.closed)
+				? new Entry<>(submitted.task, inherited, submitted.key) : submitted;
 		this.lines.add(entry, place);
 		if (entry.key != null) {
 			withdrawOwner(entry.key);
@@ -215,7 +218,9 @@ final class KeyOrdering<T> {
 		return next;
 	}
 
-	/** The first unfinished companion without a slot. Forgets the finished ones before it. */
+	/**
+	 * The first unfinished companion without a slot. Forgets the finished ones before it.
+	 */
 	private @Nullable Companion<T> firstWithoutSlot(KeyState<T> key) {
 		if (key.companions == null || key.companions.size() == key.companionSlots) {
 			return null;
@@ -243,7 +248,9 @@ final class KeyOrdering<T> {
 		}
 	}
 
-	/** Makes the first follower the owner, because it gets the slot of a finished task. */
+	/**
+	 * Makes the first follower the owner, because it gets the slot of a finished task.
+	 */
 	void passOn(Entry<T> finished, Entry<T> follower) {
 		KeyState<T> key = Objects.requireNonNull(finished.key);
 		finished.key = null;
@@ -295,8 +302,8 @@ final class KeyOrdering<T> {
 	}
 
 	/**
-	 * Takes the owner out of its line, and returns its task queue. Returns null if the owner
-	 * waits elsewhere, for example for its retry.
+	 * Takes the owner out of its line, and returns its task queue. Returns null if the
+	 * owner waits elsewhere, for example for its retry.
 	 */
 	private @Nullable TaskQueue<T> withdrawOwner(KeyState<T> key) {
 		Entry<T> queued = key.queued;
@@ -379,7 +386,9 @@ final class KeyOrdering<T> {
 		uncountWaiting(follower.queue);
 	}
 
-	/** The first overtaker whose queue is not closed, or null. Forgets those before it. */
+	/**
+	 * The first overtaker whose queue is not closed, or null. Forgets those before it.
+	 */
 	private @Nullable Entry<T> firstOvertaker(KeyState<T> key) {
 		Queue<Entry<T>> overtakers = key.overtakers;
 		while (overtakers != null && !overtakers.isEmpty() && overtakers.element().queue.closed) {
@@ -397,9 +406,9 @@ final class KeyOrdering<T> {
 	}
 
 	/**
-	 * Removes the newest tasks of a key, as long as they are followers and can be claimed.
-	 * It stops at a finished follower, so that no finished task lies between them. Other
-	 * followers among them are removed, too, if they can be claimed.
+	 * Removes the newest tasks of a key, as long as they are followers and can be
+	 * claimed. It stops at a finished follower, so that no finished task lies between
+	 * them. Other followers among them are removed, too, if they can be claimed.
 	 * @param tasks tasks of one key, in order of arrival
 	 * @return the number of tasks that were removed from the end of that list
 	 */
@@ -423,8 +432,8 @@ final class KeyOrdering<T> {
 	}
 
 	/**
-	 * Whether a task with this one's key has finished before its turn, or may be superseded
-	 * at any time.
+	 * Whether a task with this one's key has finished before its turn, or may be
+	 * superseded at any time.
 	 */
 	boolean hasFinishedFollower(T task) {
 		KeyState<T> key = keyOf(task);
@@ -452,7 +461,9 @@ final class KeyOrdering<T> {
 		return obstacle(task) == Obstacle.KEY;
 	}
 
-	/** Whether a task waits for its key, or for the slots of its key to be free; or null. */
+	/**
+	 * Whether a task waits for its key, or for the slots of its key to be free; or null.
+	 */
 	@Nullable Obstacle obstacle(T task) {
 		KeyState<T> key = keyOf(task);
 		if (key == null) {

@@ -6,8 +6,8 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The unfinished tasks of one key; see {@link KeyOrdering}. The chain holds its followers.
- * The {@link Dispatcher}'s lock guards all changes.
+ * The unfinished tasks of one key; see {@link KeyOrdering}. The chain holds its
+ * followers. The {@link Dispatcher}'s lock guards all changes.
  */
 final class KeyState<T> extends Chain<Entry<T>> {
 

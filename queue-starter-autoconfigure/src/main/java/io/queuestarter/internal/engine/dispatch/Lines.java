@@ -28,9 +28,9 @@ import io.queuestarter.internal.engine.gate.Usage;
  * all changes.
  */
 /*
- * The gate is asked about a line when it gets its first task, and before and after each of
- * its starts. A closed line is asked about when the slot that it awaits is free, and in a
- * recheck.
+ * The gate is asked about a line when it gets its first task, and before and after each
+ * of its starts. A closed line is asked about when the slot that it awaits is free, and
+ * in a recheck.
  */
 final class Lines<T> implements Usage {
 
@@ -308,8 +308,8 @@ final class Lines<T> implements Usage {
 	}
 
 	/**
-	 * Opens only as many lines as can start, the longest waiting first. Thousands may wait
-	 * for the slots of one scope.
+	 * Opens only as many lines as can start, the longest waiting first. Thousands may
+	 * wait for the slots of one scope.
 	 */
 	private void askThoseAwaitingSlot(ScopeState<T> scope) {
 		for (SequencedSet<LineState<T>> awaiting : List.copyOf(scope.awaitingSlot.values())) {
@@ -370,7 +370,8 @@ final class Lines<T> implements Usage {
 
 	/** A scope without a slot frees none, so only a recheck can open its lines. */
 	private void awaitSlot(LineState<T> line, @Nullable Grant closing) {
-		ScopeState<T> scope = (closing != null && closing.ofSlots() != null) ? this.scopes.get(closing.ofSlots()) : null;
+		ScopeState<T> scope = (closing != null && closing.ofSlots() != null) ? this.scopes.get(closing.ofSlots())
+				: null;
 		Set<LineState<T>> awaiting = (closing != null && scope != null && scope.slots > 0)
 				? scope.awaitingSlot.computeIfAbsent(closing.reason(), (same) -> new LinkedHashSet<>()) : null;
 		if (awaiting == line.awaitsSlotWith) {

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Lets the workers of a {@link Dispatcher} start and end tasks without its lock, while no
  * limit is near (ADR 23). It has a {@link RunPlan} of the next tasks, and a log of the
- * <em>steps</em> that workers have taken. A step frees a slot, takes a task, or does both.
+ * <em>steps</em> that workers have taken. A step frees a slot, takes a task, or does
+ * both.
  * <p>
  * Whoever takes the lock first closes the run, and applies its steps to the lines, keys
  * and limits. So the holder of the lock always finds the whole state.
@@ -18,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 /*
  * A step is one compare-and-set, which also replaces all counts that the next step needs.
  * It fails once the run is closed. So a worker may read state that the lock guards: if
- * that has changed, its step fails, and it takes the lock. For the same reason, no wake-up
- * is lost.
+ * that has changed, its step fails, and it takes the lock. For the same reason, no
+ * wake-up is lost.
  */
 final class Run<T> {
 
@@ -107,7 +108,9 @@ final class Run<T> {
 		return null;
 	}
 
-	/** Chooses the task that a step starts, if any. Returns false if only the lock can. */
+	/**
+	 * Chooses the task that a step starts, if any. Returns false if only the lock can.
+	 */
 	private boolean decide(Step<T> step, Caller caller, @Nullable Entry<T> follower) {
 		boolean hasSlot = step.occupied < this.plan.limit();
 		boolean mayCall = caller != Caller.OTHER && hasSlot && (follower != null || step.waiting > 0)
@@ -270,7 +273,9 @@ final class Run<T> {
 		/** Null unless scopes share the slots. */
 		private @Nullable Standing standing;
 
-		/** The tasks that wait for a slot, also those that have got their key in this run. */
+		/**
+		 * The tasks that wait for a slot, also those that have got their key in this run.
+		 */
 		private int waiting;
 
 		private Step() {

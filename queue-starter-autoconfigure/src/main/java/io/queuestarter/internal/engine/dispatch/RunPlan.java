@@ -85,7 +85,9 @@ record RunPlan<T>(List<ScopeState<T>> shares, List<List<Entry<T>>> tasks, int st
 		return tasks;
 	}
 
-	/** Whether the reserve for small scopes lets a scope with so many slots take another. */
+	/**
+	 * Whether the reserve for small scopes lets a scope with so many slots take another.
+	 */
 	boolean leavesReserve(int slots, int occupied) {
 		return occupied < this.unreserved || slots < this.bound;
 	}

@@ -34,7 +34,9 @@ final class ScopeState<T> {
 	/** Its places in the {@link Turns}, if slots are given out in its name. */
 	final List<Turns.Waiter<T>> waiters = new ArrayList<>(2);
 
-	/** When its slots last changed. Of two scopes with as many, the earlier goes first. */
+	/**
+	 * When its slots last changed. Of two scopes with as many, the earlier goes first.
+	 */
 	long changed;
 
 	/** Its next turn; null while none of its tasks waits. */

@@ -1,8 +1,8 @@
 package io.queuestarter.internal.engine.dispatch;
 
 /**
- * A snapshot of the load that one recently active scope puts on a {@link Dispatcher}.
- * The queue compares these snapshots to find scopes that delay others.
+ * A snapshot of the load that one recently active scope puts on a {@link Dispatcher}. The
+ * queue compares these snapshots to find scopes that delay others.
  *
  * @param inFlight the scope's occupied slots
  * @param waiting its tasks without a slot, in queues that are not paused

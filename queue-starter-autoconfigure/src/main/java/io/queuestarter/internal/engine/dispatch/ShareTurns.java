@@ -4,10 +4,10 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Gives waiting scopes their place in line for a rate. The scope that has used the
- * least of it goes first, so after a task of 10,000 tokens, another scope may start 100
- * tasks of 100. Scopes that have used the same amount take turns. The
- * {@link Dispatcher}'s lock guards all state.
+ * Gives waiting scopes their place in line for a rate. The scope that has used the least
+ * of it goes first, so after a task of 10,000 tokens, another scope may start 100 tasks
+ * of 100. Scopes that have used the same amount take turns. The {@link Dispatcher}'s lock
+ * guards all state.
  */
 /*
  * This is start-time fair queuing. Use is measured in seconds of the rate, on one scale
@@ -22,8 +22,8 @@ final class ShareTurns {
 	private double level;
 
 	/**
-	 * The use at which scopes enter. It rises with each start, or a stream of new
-	 * scopes would always go before those that wait.
+	 * The use at which scopes enter. It rises with each start, or a stream of new scopes
+	 * would always go before those that wait.
 	 */
 	private double entryLevel;
 

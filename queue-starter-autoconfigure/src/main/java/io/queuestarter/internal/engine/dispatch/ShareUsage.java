@@ -14,9 +14,9 @@ import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
 /**
- * Counts the slots of each scope that was recently active. From that usage it derives
- * the {@link SlotReserve}, the slots that large scopes must leave free for small
- * scopes. The {@link Dispatcher}'s lock guards all state.
+ * Counts the slots of each scope that was recently active. From that usage it derives the
+ * {@link SlotReserve}, the slots that large scopes must leave free for small scopes. The
+ * {@link Dispatcher}'s lock guards all state.
  */
 final class ShareUsage {
 
@@ -24,8 +24,8 @@ final class ShareUsage {
 	private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
 	/**
-	 * A scope counts as new for this time. Its first calls may be slow, because they
-	 * open connections.
+	 * A scope counts as new for this time. Its first calls may be slow, because they open
+	 * connections.
 	 */
 	private static final long NEW_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -113,9 +113,9 @@ final class ShareUsage {
 
 	/**
 	 * The slots that a scope needs. If the largest scope's calls are slow and take over
-	 * twice as long as this scope's, this scope needs its average slots, even between
-	 * two bursts. Otherwise it needs the larger of its current and average slots, or none
-	 * if it is idle.
+	 * twice as long as this scope's, this scope needs its average slots, even between two
+	 * bursts. Otherwise it needs the larger of its current and average slots, or none if
+	 * it is idle.
 	 */
 	private double slotsNeeded(SlotUsage usage) {
 		boolean isKept = this.largestNanos >= SLOW_NANOS && 2 * usage.callTime().recentNanos() < this.largestNanos;

@@ -19,8 +19,8 @@ record SlotReserve(int large, boolean hasSmall, double usedBySmall, boolean isSl
 	static final SlotReserve NONE = new SlotReserve(1, false, 0, false);
 
 	/**
-	 * While a small scope is active, at least one in this many slots is reserved,
-	 * rounded down.
+	 * While a small scope is active, at least one in this many slots is reserved, rounded
+	 * down.
 	 */
 	private static final int ONE_IN = 16;
 

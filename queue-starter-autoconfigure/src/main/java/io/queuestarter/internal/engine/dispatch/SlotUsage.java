@@ -3,9 +3,9 @@ package io.queuestarter.internal.engine.dispatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Measures how many slots a scope occupies and how many tasks it starts, as
- * exponential moving averages. The duration of its calls follows from these two: 10
- * occupied slots at 50 starts a second mean 200 ms per call. <em>Not thread-safe.</em>
+ * Measures how many slots a scope occupies and how many tasks it starts, as exponential
+ * moving averages. The duration of its calls follows from these two: 10 occupied slots at
+ * 50 starts a second mean 200 ms per call. <em>Not thread-safe.</em>
  */
 public final class SlotUsage {
 

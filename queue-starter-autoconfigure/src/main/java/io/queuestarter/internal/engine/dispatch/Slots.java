@@ -96,7 +96,9 @@ final class Slots<T> implements Limit<T> {
 		return this.all.get(number);
 	}
 
-	/** Visits the tasks. Needs no lock. Tasks that start or end meanwhile may be missed. */
+	/**
+	 * Visits the tasks. Needs no lock. Tasks that start or end meanwhile may be missed.
+	 */
 	void forEach(Consumer<? super T> visitor) {
 		for (Slot<T> slot : this.all) {
 			Entry<T> entry = slot.entry;

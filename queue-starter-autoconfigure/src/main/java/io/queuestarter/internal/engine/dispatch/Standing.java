@@ -76,7 +76,8 @@ final class Standing {
 		int best = NONE;
 		for (int step = 0; step < scopes; step++) {
 			int scope = (this.turn + step) % scopes;
-			if ((left(scope) > 0 || (this.haveMore & 1L << scope) != 0) && (best == NONE || slots(scope) < slots(best))) {
+			if ((left(scope) > 0 || (this.haveMore & 1L << scope) != 0)
+					&& (best == NONE || slots(scope) < slots(best))) {
 				best = scope;
 			}
 		}

@@ -176,7 +176,9 @@ public final class TaskQueue<T> {
 			.orElse(null);
 	}
 
-	/** Number of tasks that wait for a slot, without those that an obstacle has parked. */
+	/**
+	 * Number of tasks that wait for a slot, without those that an obstacle has parked.
+	 */
 	public int waiting() {
 		return this.dispatcher.read(() -> this.paused ? this.size : this.size - this.parked);
 	}
@@ -202,8 +204,8 @@ public final class TaskQueue<T> {
 	}
 
 	/**
-	 * Why the line of a task is closed, whatever else the task waits for; or null. Takes no
-	 * lock.
+	 * Why the line of a task is closed, whatever else the task waits for; or null. Takes
+	 * no lock.
 	 */
 	public @Nullable Obstacle closedBy(T task) {
 		return this.dispatcher.closedBy(task);
@@ -246,7 +248,8 @@ public final class TaskQueue<T> {
 	 */
 	public void yieldToOthers(boolean isYielding) {
 		if (isYielding != this.yields) {
-			this.dispatcher.change(() -> this.dispatcher.lines.change(this, () -> this.dispatcher.backlogShare.setYielding(this, isYielding)));
+			this.dispatcher.change(() -> this.dispatcher.lines.change(this,
+					() -> this.dispatcher.backlogShare.setYielding(this, isYielding)));
 		}
 	}
 

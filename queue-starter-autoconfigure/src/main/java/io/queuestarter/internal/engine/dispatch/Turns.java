@@ -218,8 +218,8 @@ final class Turns<T> {
 	}
 
 	/**
-	 * The lowest rank that may get a slot. If scopes wait only because they must leave the
-	 * reserve free, those slots must not go to a lower rank.
+	 * The lowest rank that may get a slot. If scopes wait only because they must leave
+	 * the reserve free, those slots must not go to a lower rank.
 	 */
 	private int lowestRank(int bound) {
 		int lowest = Integer.MIN_VALUE;
@@ -296,7 +296,9 @@ final class Turns<T> {
 		/** The turn of its scope at that time. */
 		private ShareTurns.Turn turn = new ShareTurns.Turn(0, 0);
 
-		/** When it last started a task, which decides between the categories of a scope. */
+		/**
+		 * When it last started a task, which decides between the categories of a scope.
+		 */
 		private long served;
 
 		private Waiter(ScopeState<T> share, Category<T> category) {

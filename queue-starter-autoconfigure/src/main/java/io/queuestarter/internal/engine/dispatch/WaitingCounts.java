@@ -25,7 +25,9 @@ final class WaitingCounts {
 	/** Volatile; tasks that count towards the buffer of the backlog. */
 	private volatile int backlog;
 
-	/** Volatile; tasks that an obstacle has parked, whether or not their queue is paused. */
+	/**
+	 * Volatile; tasks that an obstacle has parked, whether or not their queue is paused.
+	 */
 	private volatile int parked;
 
 	private boolean hasRoom;
@@ -60,9 +62,12 @@ final class WaitingCounts {
 		}
 	}
 
-	/** Notes room if the tasks that have just left a queue have crossed the common mark. */
+	/**
+	 * Notes room if the tasks that have just left a queue have crossed the common mark.
+	 */
 	void noteLeft(TaskQueue<?> queue, int left) {
-		this.hasRoom |= queue.buffer != TaskQueue.Buffer.NONE && stepsAbove(this.lowMark, bufferOf(queue) + left) < left;
+		this.hasRoom |= queue.buffer != TaskQueue.Buffer.NONE
+				&& stepsAbove(this.lowMark, bufferOf(queue) + left) < left;
 	}
 
 	/** Notes room if the next start of a queue reaches its own mark. */

@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether a record of a lane may start, before it gets a slot. It asks a list of
- * {@link Limit limits}, and the one that grants least is the answer. <em>Thread-safe.</em>
+ * {@link Limit limits}, and the one that grants least is the answer.
+ * <em>Thread-safe.</em>
  */
 public final class Gate<T> {
 

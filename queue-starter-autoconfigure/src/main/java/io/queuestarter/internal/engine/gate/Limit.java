@@ -37,8 +37,8 @@ public interface Limit<T> {
 	}
 
 	/**
-	 * Gives a record a line of its own kind, because this limit treats it differently from
-	 * the others of its scope. It is asked when the record begins to wait, and in
+	 * Gives a record a line of its own kind, because this limit treats it differently
+	 * from the others of its scope. It is asked when the record begins to wait, and in
 	 * {@code Dispatcher.sortAgain}.
 	 * @return a constant, or {@code null} for an ordinary record
 	 */

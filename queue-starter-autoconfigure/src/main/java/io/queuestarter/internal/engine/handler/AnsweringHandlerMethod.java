@@ -22,7 +22,6 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 import io.queuestarter.delivery.RolledBackException;
 import io.queuestarter.internal.base.thread.QueueThreads;
-import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptEndedException;
 import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
 
@@ -90,7 +89,7 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 			}
 			case ACKNOWLEDGMENT -> {
 				call.expectAsyncResult();
-				call.attempts().forEach(Attempt::awaitAcknowledgment);
+				call.attempts().forEach((each) -> each.hold().awaitAcknowledgment());
 				// A handler that acknowledges in thenAccept never hears of a failed send.
 				call.sends().then(call.attempts(), () -> {
 				});
@@ -175,7 +174,7 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 				call.failed(rolledBack());
 			}
 			else if (this.takesAcknowledgment) {
-				call.attempts().forEach(Attempt::awaitAcknowledgment);
+				call.attempts().forEach((each) -> each.hold().awaitAcknowledgment());
 				ended.run();
 			}
 			else {

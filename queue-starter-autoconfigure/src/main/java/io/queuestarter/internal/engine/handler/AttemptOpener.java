@@ -38,11 +38,11 @@ public record AttemptOpener(AttemptResultListener resultListener, TimeSource tim
 	@Nullable Attempt open(Delivery delivery, int slot) {
 		try {
 			Circuit circuit = this.startCondition.admit(delivery);
-			boolean isFirst = !delivery.isBegun() && delivery.history().attempts() == 0;
+			boolean isFirst = !delivery.isBegun() && delivery.polled().history().attempts() == 0;
 			Attempt attempt = (circuit != null)
 					? delivery.start(this.resultListener, slot, this.time, this.timeout.get(), circuit) : null;
 			if (attempt != null) {
-				attempt.setMaxTimeout(this.maxTimeout);
+				attempt.clock().setMaxTimeout(this.maxTimeout);
 				attempt.setCallCondition(this.startCondition);
 				if (isFirst) {
 					report(attempt);

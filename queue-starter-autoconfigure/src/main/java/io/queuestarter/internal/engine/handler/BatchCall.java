@@ -127,7 +127,7 @@ final class BatchCall extends TransactionGuard.Call implements HandlerCall, Ackn
 				continue;
 			}
 			try {
-				records.add(attempt.decodedAs(decoder.decode(attempt)));
+				records.add(attempt.trace().decodedAs(decoder.decode(attempt)));
 				decoded.add(attempt);
 			}
 			catch (Throwable ex) {
@@ -189,7 +189,8 @@ final class BatchCall extends TransactionGuard.Call implements HandlerCall, Ackn
 			if (!areAllCancelledOrDecided()) {
 				return;
 			}
-			if (this.worker != null && this.attempts.stream().noneMatch(Attempt::isInterruptPostponed)) {
+			if (this.worker != null
+					&& this.attempts.stream().noneMatch((each) -> each.cancellation().isInterruptPostponed())) {
 				this.worker.interrupt();
 			}
 			action = this.cancellation;
@@ -267,7 +268,7 @@ final class BatchCall extends TransactionGuard.Call implements HandlerCall, Ackn
 
 	private void handled(List<Attempt> records) {
 		AfterCommit.run(() -> {
-			records.forEach(Attempt::markAnswered);
+			records.forEach((each) -> each.hold().markAnswered());
 			OpenSends.after(this.sends, () -> this.callSends.then(records, () -> settle(records)));
 		}, this::rolledBack);
 	}
@@ -322,7 +323,7 @@ final class BatchCall extends TransactionGuard.Call implements HandlerCall, Ackn
 	@Override
 	public void failed(Throwable error) {
 		List<Attempt> records = this.passedToHandler;
-		records.forEach(Attempt::markAnswered);
+		records.forEach((each) -> each.hold().markAnswered());
 		BatchFailures failures = BatchFailures.of(error, records);
 		List<Attempt> done = this.undone ? List.of()
 				: IntStream.range(0, records.size()).filter(failures::isDone).mapToObj(records::get).toList();
@@ -377,7 +378,7 @@ final class BatchCall extends TransactionGuard.Call implements HandlerCall, Ackn
 	@Override
 	public void nack(int index, Duration sleep) {
 		List<Attempt> records = this.passedToHandler;
-		records.subList(index, records.size()).forEach(Attempt::markAnswered);
+		records.subList(index, records.size()).forEach((each) -> each.hold().markAnswered());
 		records.get(index).retryAfter(sleep);
 		handled(records.subList(0, index));
 		records.subList(index + 1, records.size()).forEach(this.resultListener::notReached);

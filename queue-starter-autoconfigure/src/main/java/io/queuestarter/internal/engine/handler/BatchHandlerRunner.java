@@ -41,7 +41,7 @@ public record BatchHandlerRunner(RecordDecoder decoder,
 				begun.add(taken);
 				attempts.add(attempt);
 			}
-			else if (taken.task().waitedFor(WaitReason.FETCH)) {
+			else if (taken.task().waits().waitedFor(WaitReason.FETCH)) {
 				// The record's content must be fetched again. Its slot is released with
 				// the others, because later batches would stay small if slots became
 				// free one by one.
@@ -58,7 +58,7 @@ public record BatchHandlerRunner(RecordDecoder decoder,
 		call(call, attempts);
 		for (int index = 0; index < attempts.size(); index++) {
 			Attempt attempt = attempts.get(index);
-			if (attempt.claimSlotIfEnded()) {
+			if (attempt.hold().claimSlotIfEnded()) {
 				ended.add(begun.get(index));
 			}
 		}

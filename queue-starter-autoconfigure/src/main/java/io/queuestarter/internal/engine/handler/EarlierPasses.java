@@ -17,7 +17,7 @@ public record EarlierPasses(String group, RecordJournal journal) {
 	/** Notes on a copy's delivery that it has passed. Call it before any filter. */
 	public void restore(Attempt attempt) {
 		Delivery delivery = attempt.delivery();
-		if (!delivery.hasReachedListener()
+		if (!delivery.filters().hasReachedListener()
 				&& new PassedMark(this.group, delivery.range().role()).isOn(attempt.record())) {
 			markPassed(delivery);
 		}
@@ -29,16 +29,16 @@ public record EarlierPasses(String group, RecordJournal journal) {
 	 */
 	public boolean overruleDrop(Attempt attempt) {
 		Delivery delivery = attempt.delivery();
-		if (!delivery.hasReachedListener() && delivery.range().isBegunBefore(delivery.offset())
+		if (!delivery.filters().hasReachedListener() && delivery.range().isBegunBefore(delivery.offset())
 				&& this.journal.wasAttempted(delivery)) {
 			markPassed(delivery);
 		}
-		return delivery.hasReachedListener();
+		return delivery.filters().hasReachedListener();
 	}
 
 	private static void markPassed(Delivery delivery) {
-		delivery.markPassedFilters();
-		delivery.markReachedListener();
+		delivery.filters().markPassedFilters();
+		delivery.filters().markReachedListener();
 	}
 
 }

@@ -63,9 +63,9 @@ public final class HandlerEnvironment {
 	 * @return the scope; the same thread must close it after reporting the result
 	 */
 	HandlerScope begin(Attempt attempt) {
-		attempt.setDiagnosis(this.diagnosis);
+		attempt.trace().setDiagnosis(this.diagnosis);
 		HandlerScope scope = new HandlerScope(this, attempt, observe(attempt));
-		attempt.attachScope(scope);
+		attempt.trace().attachScope(scope);
 		try {
 			scope.open();
 		}
@@ -87,7 +87,7 @@ public final class HandlerEnvironment {
 			};
 		}
 		for (Attempt attempt : attempts) {
-			attempt.setDiagnosis(this.diagnosis);
+			attempt.trace().setDiagnosis(this.diagnosis);
 		}
 		Attempt first = attempts.get(0);
 		LogContext before = LogContext.current();

@@ -31,7 +31,7 @@ public record HandlerRunner(RecordDecoder decoder, AcknowledgingConsumerAwareMes
 		try {
 			scope = this.environment.begin(attempt);
 			attempt.enter();
-			ConsumerRecord<Object, Object> record = attempt.decodedAs(this.decoder.decode(attempt));
+			ConsumerRecord<Object, Object> record = attempt.trace().decodedAs(this.decoder.decode(attempt));
 			attempt.requireOpen();
 			this.listener.onMessage(record, attempt, this.consumer);
 			if (attempt.isRolledBack()) {
@@ -50,7 +50,7 @@ public record HandlerRunner(RecordDecoder decoder, AcknowledgingConsumerAwareMes
 			}
 			attempt.leave();
 		}
-		return attempt.claimSlotIfEnded();
+		return attempt.hold().claimSlotIfEnded();
 	}
 
 }

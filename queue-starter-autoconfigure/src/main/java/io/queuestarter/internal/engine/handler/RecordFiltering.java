@@ -70,7 +70,7 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 	private void call(AcknowledgingConsumerAwareMessageListener<Object, Object> handler,
 			ConsumerRecord<Object, Object> record, Attempt attempt, Consumer<Object, Object> consumer) {
 		ConsumerRecord<Object, Object> kept = this.factoryInterceptor.intercept(record, consumer);
-		if (!attempt.delivery().hasPassedFilters()
+		if (!attempt.delivery().filters().hasPassedFilters()
 				&& (kept == null || (this.filter != null && this.filter.filter(kept)))
 				&& !this.passes.overruleDrop(attempt)) {
 			drop(attempt);
@@ -101,10 +101,10 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 	 */
 	private static void drop(Attempt attempt) {
 		Delivery delivery = attempt.delivery();
-		while (delivery.isInFiltersBeside(attempt) && !attempt.isDecided()) {
+		while (delivery.filters().isInFiltersBeside(attempt) && !attempt.isDecided()) {
 			LockSupport.parkNanos(WAIT_STEP_NANOS);
 		}
-		if (delivery.hasPassedFilters()) {
+		if (delivery.filters().hasPassedFilters()) {
 			attempt.postpone();
 		}
 		else {
@@ -113,9 +113,9 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 	}
 
 	private void markPassed(Delivery delivery) {
-		delivery.markPassedFilters();
+		delivery.filters().markPassedFilters();
 		if (this.isLast) {
-			delivery.markReachedListener();
+			delivery.filters().markReachedListener();
 		}
 	}
 
@@ -156,7 +156,7 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 	private void filter(Map<Attempt, ConsumerRecord<Object, Object>> records,
 			RecordFilterStrategy<Object, Object> filter) {
 		Map<Attempt, ConsumerRecord<Object, Object>> notYetAccepted = new LinkedHashMap<>(records);
-		notYetAccepted.keySet().removeIf((attempt) -> attempt.delivery().hasPassedFilters());
+		notYetAccepted.keySet().removeIf((attempt) -> attempt.delivery().filters().hasPassedFilters());
 		List<ConsumerRecord<Object, Object>> passed = notYetAccepted.isEmpty() ? List.of()
 				: filter.filterBatch(new ArrayList<>(notYetAccepted.values()));
 		// A filter may replace records with new objects, which are matched by position.
@@ -184,12 +184,13 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 
 	private @Nullable ConsumerRecord<Object, Object> intercept(ConsumerRecord<Object, Object> record, Attempt attempt) {
 		this.passes.restore(attempt);
-		attempt.delivery().enterFilters(attempt);
+		attempt.delivery().filters().enterFilters(attempt);
 		if (this.interceptors == null) {
 			return record;
 		}
 		List<ConsumerRecord<Object, Object>> result = new ArrayList<>();
-		this.interceptors.apply(asPollResult(record), !attempt.delivery().hasPassedFilters()).forEach(result::add);
+		this.interceptors.apply(asPollResult(record), !attempt.delivery().filters().hasPassedFilters())
+			.forEach(result::add);
 		if (result.size() > 1) {
 			throw new ConversionException(
 					"An interceptor changed one record into several. A queue supports only one record for each offset",
@@ -198,7 +199,8 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 		result.forEach((changed) -> requireUnchangedHeaders(changed, attempt));
 		// A retry is kept even if an interceptor has emptied the list that it was given.
 		return !result.isEmpty() ? result.get(0)
-				: (attempt.delivery().hasPassedFilters() || this.passes.overruleDrop(attempt)) ? record : null;
+				: (attempt.delivery().filters().hasPassedFilters() || this.passes.overruleDrop(attempt)) ? record
+						: null;
 	}
 
 	/**

@@ -11,7 +11,8 @@ import io.queuestarter.internal.engine.outage.Circuit;
 
 /**
  * Decides whether a record that has got a slot may start. This is checked at the last
- * moment, because the record may have been revoked, dropped or ended while it was queued. <em>Thread-safe.</em>
+ * moment, because the record may have been revoked, dropped or ended while it was queued.
+ * <em>Thread-safe.</em>
  */
 @FunctionalInterface
 public interface StartCondition extends CallCondition {

@@ -93,13 +93,13 @@ public final class RecordJournal {
 
 	private void add(Delivery delivery, RecordEvent.Kind kind, @Nullable String cause,
 			@Nullable OperatorAction action) {
-		Origin copied = delivery.copiedFrom();
+		Origin copied = delivery.polled().copiedFrom();
 		TopicPartition source = (copied != null) ? copied.topicPartition() : delivery.source();
-		long offset = delivery.sourceOffset();
+		long offset = delivery.polled().sourceOffset();
 		String topicId = (copied != null) ? copied.topicId() : delivery.range().ranges().topicId();
 		add(new JournalBlock.Key(source, topicId, startOf(offset), System.identityHashCode(delivery.range().ranges()),
-				delivery.context().lane(), kind, cause, action, delivery.history().merges() > 0), offset,
-				delivery.sourceTimestamp());
+				delivery.context().lane(), kind, cause, action, delivery.polled().history().merges() > 0), offset,
+				delivery.polled().sourceTimestamp());
 	}
 
 	private static long startOf(long offset) {

@@ -24,8 +24,8 @@ import io.queuestarter.internal.engine.outage.OutagePause;
 /**
  * Limits the records in flight of a {@link Scope} after its service has refused records
  * as busy. Each tenant, circuit key, and tenant within a key has its own limit, so one
- * busy service does not slow the rest of the lane. A limit falls with refusals, rises with
- * successes, and ends a minute after the last refusal. <em>Thread-safe.</em>
+ * busy service does not slow the rest of the lane. A limit falls with refusals, rises
+ * with successes, and ends a minute after the last refusal. <em>Thread-safe.</em>
  */
 public final class BusyScopes implements Limit<Delivery> {
 
@@ -38,8 +38,8 @@ public final class BusyScopes implements Limit<Delivery> {
 	private static final long EXPIRY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
 	/**
-	 * The records that may have crashed the process run oldest first, so one without a slot
-	 * would delay those of all other scopes.
+	 * The records that may have crashed the process run oldest first, so one without a
+	 * slot would delay those of all other scopes.
 	 */
 	private static final Object SUSPECT = new Object();
 
@@ -63,8 +63,8 @@ public final class BusyScopes implements Limit<Delivery> {
 	}
 
 	/**
-	 * The limit of a circuit key replaces those of its tenants, unless a tenant is held or
-	 * runs only trials. An outage pause replaces all, because it has its own trials.
+	 * The limit of a circuit key replaces those of its tenants, unless a tenant is held
+	 * or runs only trials. An outage pause replaces all, because it has its own trials.
 	 */
 	@Override
 	public @Nullable Grant grant(Line line) {
@@ -91,7 +91,9 @@ public final class BusyScopes implements Limit<Delivery> {
 		return this.scopes.containsKey(scope);
 	}
 
-	/** Counts a refusal, and returns the scope's refusals in a row, up to their maximum. */
+	/**
+	 * Counts a refusal, and returns the scope's refusals in a row, up to their maximum.
+	 */
 	public int countRefusal(Scope scope, long nowNanos) {
 		return this.lock.get(() -> {
 			Busy busy = this.scopes.computeIfAbsent(scope,
@@ -104,8 +106,8 @@ public final class BusyScopes implements Limit<Delivery> {
 
 	/**
 	 * Lowers the limit of a scope after {@link #countRefusal}.
-	 * @param isByResource whether a bounded resource of this process has refused, and not a
-	 * service
+	 * @param isByResource whether a bounded resource of this process has refused, and not
+	 * a service
 	 */
 	public void lower(Scope scope, boolean isByResource, long nowNanos) {
 		int inFlight = this.dispatcher.inFlight(scope);
@@ -193,12 +195,15 @@ public final class BusyScopes implements Limit<Delivery> {
 		private int consecutiveRefusals;
 
 		/**
-		 * The slots of the calls that were refused beside a backlog, since the last success or update. They stay
-		 * free, because a refusal takes no time, and the whole backlog would be tried.
+		 * The slots of the calls that were refused beside a backlog, since the last
+		 * success or update. They stay free, because a refusal takes no time, and the
+		 * whole backlog would be tried.
 		 */
 		private int refusedSlots;
 
-		/** Whether it has no slot until its next trial, a second after its last refusal. */
+		/**
+		 * Whether it has no slot until its next trial, a second after its last refusal.
+		 */
 		private boolean awaitsTrial;
 
 		/** The end of a delay in which it has no slot, or null. */

@@ -51,7 +51,7 @@ public final class HangingRetries implements Limit<Delivery> {
 	public @Nullable Object kindOf(Delivery delivery) {
 		boolean mayHang = delivery.hasFailed()
 				? delivery.failedAttempts().hasTimedOut() || delivery.failedAttempts().isHeld()
-				: this.manyHangSince != null && delivery.history().attempts() > 0;
+				: this.manyHangSince != null && delivery.polled().history().attempts() > 0;
 		return mayHang ? MAY_HANG : null;
 	}
 

@@ -94,8 +94,8 @@ public final class LaneLimits {
 	}
 
 	/**
-	 * Lets the limits follow the time, and asks them again about all lines. Call it several
-	 * times a second, but not concurrently.
+	 * Lets the limits follow the time, and asks them again about all lines. Call it
+	 * several times a second, but not concurrently.
 	 */
 	public void update() {
 		this.hanging.update();
@@ -114,7 +114,8 @@ public final class LaneLimits {
 	/**
 	 * What limits each tenant.
 	 *
-	 * @param paces its rate, pause and delay, or {@code null} without {@code tenant-header}
+	 * @param paces its rate, pause and delay, or {@code null} without
+	 * {@code tenant-header}
 	 * @param maxInFlight its slots, or {@link Limit#ANY}
 	 * @param areJudged whether the result of a call says something about its tenant
 	 */

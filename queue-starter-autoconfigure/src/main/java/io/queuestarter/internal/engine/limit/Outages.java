@@ -114,7 +114,8 @@ public final class Outages implements Limit<Delivery> {
 		if (pause == null || !pause.isPaused()) {
 			return;
 		}
-		boolean isFirstTrial = this.firstTrials.remove(line.scope().name()) && pause.tryFirstTrialOf(line.scope().name());
+		boolean isFirstTrial = this.firstTrials.remove(line.scope().name())
+				&& pause.tryFirstTrialOf(line.scope().name());
 		if (line.kind() == Kind.TRIAL && !isFirstTrial) {
 			pause.trialStarted();
 		}
@@ -123,7 +124,9 @@ public final class Outages implements Limit<Delivery> {
 		}
 	}
 
-	/** A trial that does not run has not tested the service, so the next is due at once. */
+	/**
+	 * A trial that does not run has not tested the service, so the next is due at once.
+	 */
 	@Override
 	public void refund(Delivery delivery) {
 		Trial trial = this.trials.get(delivery);
@@ -146,11 +149,12 @@ public final class Outages implements Limit<Delivery> {
 	}
 
 	/**
-	 * Chooses another trial if a record has got a slot as the trial, but has ended or waits
-	 * for more than its content. Otherwise each such record would prolong the pause.
+	 * Chooses another trial if a record has got a slot as the trial, but has ended or
+	 * waits for more than its content. Otherwise each such record would prolong the
+	 * pause.
 	 */
 	public void notCalled(Delivery delivery) {
-		Trial trial = delivery.isParkedFor(WaitReason.FETCH) ? null : this.trials.remove(delivery);
+		Trial trial = delivery.waits().isParkedFor(WaitReason.FETCH) ? null : this.trials.remove(delivery);
 		if (trial != null) {
 			trySubstitute(trial.pause);
 		}
@@ -168,8 +172,8 @@ public final class Outages implements Limit<Delivery> {
 	}
 
 	/**
-	 * Takes the newest record. Thousands of trials that cannot test the service may follow
-	 * each other, so this method does not search.
+	 * Takes the newest record. Thousands of trials that cannot test the service may
+	 * follow each other, so this method does not search.
 	 */
 	private void trySubstitute(OutagePause pause) {
 		if (pause.isPaused() && !hasTrialInTurn(pause)) {
@@ -180,7 +184,9 @@ public final class Outages implements Limit<Delivery> {
 		}
 	}
 
-	/** Opens the lines of the pauses that have ended, and chooses the trials that are due. */
+	/**
+	 * Opens the lines of the pauses that have ended, and chooses the trials that are due.
+	 */
 	void update() {
 		this.trials.entrySet().removeIf((trial) -> !trial.getValue().isOpen(trial.getKey()));
 		this.closing.forEach((pause, order) -> {
@@ -205,7 +211,7 @@ public final class Outages implements Limit<Delivery> {
 			.stream()
 			.filter((trial) -> trial.getValue().pause == pause && !trial.getValue().hasStarted)
 			.map(Map.Entry::getKey)
-			.anyMatch((trial) -> trial.state() == DeliveryState.QUEUED && trial.closedBy() == null
+			.anyMatch((trial) -> trial.state() == DeliveryState.QUEUED && trial.waits().closedBy() == null
 					&& trial.waitsFor() != WaitReason.PAUSE && trial.waitsFor() != WaitReason.KEY);
 	}
 
@@ -276,7 +282,9 @@ public final class Outages implements Limit<Delivery> {
 
 		private final OutagePause pause;
 
-		/** Whether it is not chosen, but the first record of a tenant that may be healthy. */
+		/**
+		 * Whether it is not chosen, but the first record of a tenant that may be healthy.
+		 */
 		private final boolean isFirstOfTenant;
 
 		/** Volatile; whether its handler is called. */
@@ -289,8 +297,8 @@ public final class Outages implements Limit<Delivery> {
 
 		boolean isOpen(Delivery delivery) {
 			DeliveryState state = delivery.state();
-			return this.pause.isPaused() && (state == DeliveryState.IN_FLIGHT
-					|| (!this.hasStarted && (state == DeliveryState.QUEUED || delivery.isParkedFor(WaitReason.FETCH))));
+			return this.pause.isPaused() && (state == DeliveryState.IN_FLIGHT || (!this.hasStarted
+					&& (state == DeliveryState.QUEUED || delivery.waits().isParkedFor(WaitReason.FETCH))));
 		}
 
 	}

@@ -81,7 +81,8 @@ public final class SilentTenants<T> implements Limit<T> {
 			return new Grant(0, (tenant.hangs || this.isLasting) ? Obstacle.SILENCE : Obstacle.BRIEF_SILENCE,
 					Scope.LANE);
 		}
-		// One start can make a tenant silent with all its slots. So only few starts may go
+		// One start can make a tenant silent with all its slots. So only few starts may
+		// go
 		// unasked, unless all slots in use are fewer than the silent ones may be.
 		int most = limit - limit / 4;
 		int starts = Math.max(most - this.usage.slotsOf(Scope.LANE), Math.min(most - this.slots, limit / 16));
@@ -89,8 +90,8 @@ public final class SilentTenants<T> implements Limit<T> {
 	}
 
 	/**
-	 * Silent tenants go on only when a sixteenth of the limit is free again, so that their
-	 * lines do not open and close with each call.
+	 * Silent tenants go on only when a sixteenth of the limit is free again, so that
+	 * their lines do not open and close with each call.
 	 */
 	private boolean isFull() {
 		int limit = this.usage.limit();
@@ -160,8 +161,8 @@ public final class SilentTenants<T> implements Limit<T> {
 	}
 
 	/**
-	 * Notes how long silent tenants have waited, and forgets those without a call. Takes the
-	 * lock.
+	 * Notes how long silent tenants have waited, and forgets those without a call. Takes
+	 * the lock.
 	 */
 	void update() {
 		this.dispatcher.change(() -> {

@@ -12,9 +12,9 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.dispatch.Entry;
 
 /**
- * The order in which the records of one outage pause are tried. The
- * service may be down for only some of them, so each trial should differ from the
- * failures so far. <em>Thread-safe.</em>
+ * The order in which the records of one outage pause are tried. The service may be down
+ * for only some of them, so each trial should differ from the failures so far.
+ * <em>Thread-safe.</em>
  * <ol>
  * <li>Tenants take turns.</li>
  * <li>Records that have not failed go first.</li>
@@ -34,12 +34,14 @@ final class TrialOrder {
 
 	/** A record that has failed only before it was moved is the oldest. */
 	private static final Comparator<Entry<Delivery>> OLDEST_FAILURE = Comparator.comparing(
-			(entry) -> entry.task().lastFailedNanos(), Comparator.nullsFirst((one, other) -> Long.signum(one - other)));
+			(entry) -> entry.task().failures().lastFailedNanos(),
+			Comparator.nullsFirst((one, other) -> Long.signum(one - other)));
 
 	/** The newest record that has not failed comes last. */
 	static final Comparator<Entry<Delivery>> FAILED_THEN_OLDEST = Comparator
 		.<Entry<Delivery>, Boolean>comparing((entry) -> !entry.task().hasEverFailed())
-		.thenComparing((one, other) -> Long.signum(one.task().admittedNanos() - other.task().admittedNanos()));
+		.thenComparing((one, other) -> Long
+			.signum(one.task().polled().admittedNanos() - other.task().polled().admittedNanos()));
 
 	/** The tenants that have failed or had their turn. */
 	private final Set<String> triedTenants = ConcurrentHashMap.newKeySet();
@@ -67,8 +69,8 @@ final class TrialOrder {
 			candidates = waiting;
 		}
 		Entry<Delivery> chosen = choose(candidates, this.trials.getAndIncrement());
-		Entry<Delivery> trial = (isOverdue && chosen.task().isDropped()) ? waiting.stream()
-			.filter((each) -> each.task().isDropped())
+		Entry<Delivery> trial = (isOverdue && chosen.task().polled().isDropped()) ? waiting.stream()
+			.filter((each) -> each.task().polled().isDropped())
 			.min(Comparator.comparingLong((each) -> each.task().offset()))
 			.orElse(chosen) : chosen;
 		this.triedTenants.add(trial.task().tenant());

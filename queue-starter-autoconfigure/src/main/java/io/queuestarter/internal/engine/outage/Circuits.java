@@ -233,8 +233,8 @@ public final class Circuits {
 	}
 
 	/**
-	 * The pause that decides about a scope, whether or not it is in effect; null if its key
-	 * has lost its breaker. Takes no lock.
+	 * The pause that decides about a scope, whether or not it is in effect; null if its
+	 * key has lost its breaker. Takes no lock.
 	 */
 	public @Nullable OutagePause pauseOf(Scope scope) {
 		Circuit circuit = (scope.key() != null) ? this.keyed.get(scope.key()) : this.common;

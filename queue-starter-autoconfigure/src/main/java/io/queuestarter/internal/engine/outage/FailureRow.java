@@ -84,7 +84,8 @@ final class FailureRow {
 
 	/**
 	 * The tenants that have failed, with {@code true}, and those whose first trial has
-	 * begun. One more than {@link TenantPauses#MAX_TENANTS} shows that they are too many. The gate reads it without a lock.
+	 * begun. One more than {@link TenantPauses#MAX_TENANTS} shows that they are too many.
+	 * The gate reads it without a lock.
 	 */
 	private final Map<String, Boolean> tenants = new ConcurrentHashMap<>();
 

@@ -63,8 +63,9 @@ final class TenantBudget {
 	}
 
 	/**
-	 * Whether a lane may start a record. Lanes see a new token at the same refill, and each
-	 * that has seen it keeps its start. Otherwise the quickest lane would take all tokens.
+	 * Whether a lane may start a record. Lanes see a new token at the same refill, and
+	 * each that has seen it keeps its start. Otherwise the quickest lane would take all
+	 * tokens.
 	 */
 	boolean promiseTokenTo(Object lane) {
 		if (balance().tokens() >= 1) {

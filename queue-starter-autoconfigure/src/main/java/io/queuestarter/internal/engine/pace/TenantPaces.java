@@ -17,9 +17,9 @@ import io.queuestarter.internal.engine.gate.Obstacle;
 import io.queuestarter.internal.engine.ledger.Digests;
 
 /**
- * The limit that holds the tenants of one lane: for the {@link TenantRates} of the
- * queue, and for their {@link TenantDelays}. Held records stay queued, so they take
- * neither a slot nor an attempt. <em>Thread-safe.</em>
+ * The limit that holds the tenants of one lane: for the {@link TenantRates} of the queue,
+ * and for their {@link TenantDelays}. Held records stay queued, so they take neither a
+ * slot nor an attempt. <em>Thread-safe.</em>
  */
 public final class TenantPaces implements Limit<Delivery> {
 
@@ -59,8 +59,8 @@ public final class TenantPaces implements Limit<Delivery> {
 		}
 		String tenant = Digests.ifLong(name);
 		TenantBudget budget = this.rates.find(tenant);
-		return new TenantPace(this.rates.rateOf(tenant, budget),
-				this.rates.holdOf(tenant, budget, this.delays.holds(tenant), (known) -> known.hasToken(this.time.nanoTime())));
+		return new TenantPace(this.rates.rateOf(tenant, budget), this.rates.holdOf(tenant, budget,
+				this.delays.holds(tenant), (known) -> known.hasToken(this.time.nanoTime())));
 	}
 
 	/** Whether no tenant has a rate, a pause or a delay. */
@@ -113,7 +113,7 @@ public final class TenantPaces implements Limit<Delivery> {
 	@Override
 	public void started(Line line, Delivery delivery, boolean wasHeld) {
 		if (wasHeld) {
-			delivery.noteHold();
+			delivery.waits().noteHold();
 		}
 		spend(delivery, 1);
 	}

@@ -41,7 +41,7 @@ final class EndingLine {
 	boolean endRecords(Queue queue, Predicate<Delivery> mayBeCovered) {
 		boolean hasMoved = false;
 		for (Delivery first = first(); first != null; first = first()) {
-			if (!first.isEnded() && !first.isWithFormerOwner() && mayBeCovered.test(first)) {
+			if (!first.isEnded() && !first.waits().isWithFormerOwner() && mayBeCovered.test(first)) {
 				queue.engines().get(first.context().index()).keyDirectives().endIfCovered(first);
 			}
 			if (!first.isEnded()) {

@@ -107,8 +107,8 @@ public final class KeyEnding {
 		Map<Object, List<Delivery>> byKey = new HashMap<>();
 		endings.forEach((ending) -> byKey.put(ending.directive.orderKey(), new ArrayList<>()));
 		records.forEach((delivery) -> {
-			List<Delivery> found = (delivery.context().isServed() && !delivery.awaitsSchedule())
-					? byKey.get(delivery.orderKey()) : null;
+			List<Delivery> found = (delivery.context().isServed() && !delivery.waits().awaitsSchedule())
+					? byKey.get(delivery.polled().orderKey()) : null;
 			if (found != null) {
 				found.add(delivery);
 			}

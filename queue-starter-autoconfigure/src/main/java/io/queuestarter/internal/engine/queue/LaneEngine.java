@@ -198,7 +198,8 @@ public final class LaneEngine {
 		this.cpuLimiter = runtime.cpuLimiter(settings);
 		this.dispatcher = new Dispatcher<>(settings.properties().dispatch().maxInFlight(),
 				settings.limits().records() / 2, (worker) -> startWorker(group, worker), this::run, capacityListener,
-				order, batching(), new Scoping<>(Delivery::scope, settings.properties().sharingHeader() != null, runtime.time()::nanoTime));
+				order, batching(), new Scoping<>(Delivery::scope, settings.properties().sharingHeader() != null,
+						runtime.time()::nanoTime));
 		this.dispatcher.allowRuns(Delivery::isSettled);
 		this.rates = rates;
 		this.tenantRates = tenantRates;
@@ -213,7 +214,8 @@ public final class LaneEngine {
 		this.concurrencyLimit = new ConcurrencyLimit(this.dispatcher,
 				settings.properties().dispatch().adaptive().enabled(), runtime.time().nanoTime());
 		this.circuits = runtime.circuits(settings);
-		this.parkedRecords = new ParkedRecords(runtime.timer(), this.dispatcher, new LaneLimits(this.dispatcher, this.circuits, limitsOfTenants(), time), time);
+		this.parkedRecords = new ParkedRecords(runtime.timer(), this.dispatcher,
+				new LaneLimits(this.dispatcher, this.circuits, limitsOfTenants(), time), time);
 		if (settings.properties().ordering() == Ordering.LATEST) {
 			this.dispatcher.supersedeBy(new NewestOfKey(this.outcomes));
 		}
@@ -350,7 +352,8 @@ public final class LaneEngine {
 		MaxAgeRule maxAge = this.parts.maxAge();
 		if (maxAge != null) {
 			maxAge.askFirst(new InboxQuestions(this.settings.id(), inbox, this.workers, this.runtime.time(),
-					(delivery) -> this.dispatcher.isPaused() || delivery.isTenantPaused() || this.parkedRecords.limits().partitions().covers(delivery),
+					(delivery) -> this.dispatcher.isPaused() || delivery.waits().isTenantPaused()
+							|| this.parkedRecords.limits().partitions().covers(delivery),
 					maxAge::end));
 		}
 	}

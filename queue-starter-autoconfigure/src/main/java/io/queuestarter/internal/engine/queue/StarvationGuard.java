@@ -97,7 +97,7 @@ final class StarvationGuard {
 		// became ready to run again.
 		this.engines.forEach((engine) -> engine.dispatcher().forEachNext((delivery, rank) -> {
 			if (rank < 0) {
-				oldest.merge(rank, now.minusNanos(nowNanos - delivery.readyNanos()), EARLIER);
+				oldest.merge(rank, now.minusNanos(nowNanos - delivery.waits().readyNanos()), EARLIER);
 			}
 		}));
 		// Each priority is compared with those above it.

@@ -66,7 +66,7 @@ public final class TenantEnding {
 		Map<Object, List<Delivery>> byKey = new LinkedHashMap<>();
 		records.forEach((delivery) -> {
 			Object key = (isOrdered && delivery.context().isServed() && !delivery.range().role().holdsCopies()
-					&& !delivery.awaitsSchedule()) ? delivery.orderKey() : null;
+					&& !delivery.waits().awaitsSchedule()) ? delivery.polled().orderKey() : null;
 			if (key != null || this.directive.covers(delivery)) {
 				byKey
 					.computeIfAbsent((key != null) ? List.of(delivery.context().lane(), key) : delivery.offset(),

@@ -60,8 +60,8 @@ record BacklogDropper(Refetcher refetcher, List<PartitionRange> ranges, long lim
 		long left = before;
 		for (int index = backlog.records().size() - 1; index > 0 && left > keptBytes; index--) {
 			Delivery delivery = backlog.records().get(index);
-			boolean mayDrop = delivery.isQueued() && RefetchSelector.mayDropUntried(delivery);
-			left -= (mayDrop && drop.test(delivery)) ? delivery.size() : 0;
+			boolean mayDrop = delivery.waits().isQueued() && RefetchSelector.mayDropUntried(delivery);
+			left -= (mayDrop && drop.test(delivery)) ? delivery.polled().size() : 0;
 		}
 		return left < before;
 	}
@@ -73,7 +73,7 @@ record BacklogDropper(Refetcher refetcher, List<PartitionRange> ranges, long lim
 	private boolean dropFirstRecords() {
 		List<Delivery> firsts = this.ranges.stream()
 			.filter((range) -> range.role().buffer() == TopicRole.Buffer.COMMON)
-			.flatMap((range) -> BacklogWatch.recordsOf(range, Delivery::isHeldUp).stream())
+			.flatMap((range) -> BacklogWatch.recordsOf(range, (each) -> each.waits().isHeldUp()).stream())
 			.toList();
 		List<Delivery> chosen = (firsts.size() <= MAX_KEYS_IN_PAUSE) ? firsts
 				: firsts.stream().filter(Delivery::isBegun).toList();

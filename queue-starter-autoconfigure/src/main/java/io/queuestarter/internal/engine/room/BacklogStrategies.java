@@ -1,9 +1,8 @@
 package io.queuestarter.internal.engine.room;
 
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 
@@ -45,14 +44,14 @@ public final class BacklogStrategies {
 
 	private final List<String> partyHeaders;
 
-	/** The side partitions whose strategy is {@link DeferredParties}. */
-	private final Set<TopicPartition> sides = new HashSet<>();
+	/** The deferred tenants and lanes of each side partition. */
+	private final Map<TopicPartition, DeferredParties> sides = new HashMap<>();
 
 	/** Null unless records wait for earlier ones. */
 	private final @Nullable OrderedBacklogs ordered;
 
 	/** The deferred keys of each source partition. Other threads read this map. */
-	private final Map<TopicPartition, BacklogStrategy> sources = new ConcurrentHashMap<>();
+	private final Map<TopicPartition, DeferredKeys> sources = new ConcurrentHashMap<>();
 
 	/** Creates strategies that make no room. */
 	public BacklogStrategies(Deferring deferring) {
@@ -79,14 +78,14 @@ public final class BacklogStrategies {
 			this.ofCopies = this.ofSource;
 			// It defers no party, but finishes those of a former owner without ordering.
 			this.ofParties = this.ofSource;
-			this.ordered = new OrderedBacklogs(lanes, settings.ordering() != Ordering.PARTITION, refetcher,
-					settings.mayReread());
+			this.ordered = new OrderedBacklogs(this.sources, lanes, settings.ordering() != Ordering.PARTITION,
+					refetcher, settings.mayReread());
 		}
 		else {
 			this.ofSource = settings.readsLetters() ? new FailedLetters(blockers, selector) : new MoveAside(blockers);
 			SidePartition side = new SidePartition(blockers, selector);
 			this.ofCopies = side;
-			this.ofParties = new PartyDeferrer(side, () -> settings.mayReread().getAsBoolean()
+			this.ofParties = new PartyDeferrer(this.sides, side, () -> settings.mayReread().getAsBoolean()
 					&& lanes.stream().noneMatch((lane) -> lane.circuits().hasKeysWithoutHeader()));
 			this.ordered = null;
 		}
@@ -96,8 +95,9 @@ public final class BacklogStrategies {
 	public BacklogStrategy open(PartitionRange range, Progress progress) {
 		List<DeferredKey> stored = progress.above().deferred();
 		if (supportsParties(range.role()) && !(this.partyHeaders.isEmpty() && stored.isEmpty())) {
-			this.sides.add(range.partition());
-			return new DeferredParties(range, this.partyHeaders, stored, this.ofParties);
+			DeferredParties parties = new DeferredParties(range, this.partyHeaders, stored, this.ofParties);
+			this.sides.put(range.partition(), parties);
+			return parties;
 		}
 		if (!supportsKeys(range.role())) {
 			return range.role().allowsSkipping() ? this.ofSource : this.ofCopies;
@@ -132,6 +132,22 @@ public final class BacklogStrategies {
 	public void close(TopicPartition partition) {
 		this.sources.remove(partition);
 		this.sides.remove(partition);
+	}
+
+	/** The deferred keys of a partition, or null if it can have none. */
+	public @Nullable DeferredKeys keysOf(TopicPartition partition) {
+		return this.sources.get(partition);
+	}
+
+	/** The deferred tenants and lanes of a partition, or null if it can have none. */
+	public @Nullable DeferredParties partiesOf(TopicPartition partition) {
+		return this.sides.get(partition);
+	}
+
+	/** Whichever of those two a partition has, or null. */
+	public @Nullable BacklogTable<?> tableOf(TopicPartition partition) {
+		DeferredKeys keys = keysOf(partition);
+		return (keys != null) ? keys : partiesOf(partition);
 	}
 
 	/** Whether the strategy of any partition is a {@link BacklogTable}. */

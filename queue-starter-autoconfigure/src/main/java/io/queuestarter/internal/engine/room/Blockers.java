@@ -61,8 +61,9 @@ final class Blockers {
 		range.ledger().forEachOutstanding((delivery) -> {
 			// A record that is suspected of a crash must stay, because its copy would
 			// not be a suspect.
-			boolean isSuspect = delivery.waitedFor(WaitReason.SUSPECT) && range.suspects().exist();
-			if (delivery.context().isServed() && !delivery.isDropped() && !isSuspect && !delivery.awaitsResult()) {
+			boolean isSuspect = delivery.waits().waitedFor(WaitReason.SUSPECT) && range.suspects().exist();
+			if (delivery.context().isServed() && !delivery.polled().isDropped() && !isSuspect
+					&& !delivery.waits().awaitsResult()) {
 				candidates.add(delivery);
 			}
 		});
@@ -106,19 +107,19 @@ final class Blockers {
 	 */
 	boolean isBlocking(Delivery delivery, Check check) {
 		long nowNanos = check.nowNanos();
-		if (delivery.isWithFormerOwner()) {
+		if (delivery.waits().isWithFormerOwner()) {
 			// The former owner may still run the record, and a copy would run it again.
 			// So it gets half of its timeout, like a call of this instance.
 			return check.isWindowFull() && delivery.waitsFor() == WaitReason.HANDOVER
-					&& nowNanos - delivery.admittedNanos() >= lane(delivery).timeout().toNanos() / 2;
+					&& nowNanos - delivery.polled().admittedNanos() >= lane(delivery).timeout().toNanos() / 2;
 		}
 		Attempt attempt = delivery.attempt();
-		if (delivery.isParked()) {
+		if (delivery.waits().isParked()) {
 			return waitsLong(delivery, check.anyLaneRuns(), nowNanos);
 		}
 		return switch (delivery.state()) {
-			case IN_FLIGHT ->
-				check.isWindowFull() && attempt != null && !attempt.isInSharedCall() && attempt.isHalfOver(nowNanos);
+			case IN_FLIGHT -> check.isWindowFull() && attempt != null && !attempt.isInSharedCall()
+					&& attempt.clock().isHalfOver(nowNanos);
 			case QUEUED -> delivery.hasFailed() || (this.lanes.size() > 1 && check.anyLaneRuns()
 					&& this.lanes.get(delivery.context().index()).isStalled());
 			default -> false;
@@ -127,17 +128,17 @@ final class Blockers {
 
 	private boolean waitsLong(Delivery delivery, boolean anyLaneRuns, long nowNanos) {
 		// The inbox usually answers long before a move would end.
-		if (delivery.isParkedFor(WaitReason.INBOX)
-				&& nowNanos - delivery.admittedNanos() < lane(delivery).timeout().toNanos()) {
+		if (delivery.waits().isParkedFor(WaitReason.INBOX)
+				&& nowNanos - delivery.polled().admittedNanos() < lane(delivery).timeout().toNanos()) {
 			return false;
 		}
-		if (delivery.isParkedFor(WaitReason.OUTAGE) && delivery.range().role().allowsSkipping()
+		if (delivery.waits().isParkedFor(WaitReason.OUTAGE) && delivery.range().role().allowsSkipping()
 				&& lane(delivery).movesPausedTenants() && !delivery.hasFailed()) {
 			return anyLaneRuns && lane(delivery).isInTheWay(delivery);
 		}
-		long until = delivery.parkedUntil();
+		long until = delivery.waits().parkedUntil();
 		return (until == Delivery.NOT_KNOWN) ? delivery.hasFailed() || anyLaneRuns
-				: !delivery.waitedFor(WaitReason.ZONE) && until - nowNanos >= SOON_NANOS;
+				: !delivery.waits().waitedFor(WaitReason.ZONE) && until - nowNanos >= SOON_NANOS;
 	}
 
 	/**

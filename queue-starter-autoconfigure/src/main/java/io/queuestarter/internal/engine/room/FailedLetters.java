@@ -12,7 +12,7 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 record FailedLetters(Blockers blockers, RefetchSelector selector) implements BacklogStrategy {
 
 	private static boolean isFailed(Delivery delivery) {
-		return delivery.hasFailed() && delivery.isParked();
+		return delivery.hasFailed() && delivery.waits().isParked();
 	}
 
 	@Override

@@ -10,16 +10,17 @@ import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.function.BooleanSupplier;
 
+import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.admission.Lane;
 import io.queuestarter.internal.engine.deferred.BacklogWatch;
 import io.queuestarter.internal.engine.deferred.BacklogWatch.Backlog;
-import io.queuestarter.internal.engine.deferred.DeferralObstacle;
 import io.queuestarter.internal.engine.deferred.DeferredKeys;
 import io.queuestarter.internal.engine.deferred.KeyDeferrer;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
+import io.queuestarter.internal.engine.delivery.range.DeferralObstacle;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.waiting.Refetcher;
 
@@ -31,6 +32,9 @@ import io.queuestarter.internal.engine.waiting.Refetcher;
  * <em>Consumer thread only.</em>
  */
 final class OrderedBacklogs {
+
+	/** The deferred keys of each source partition. */
+	private final Map<TopicPartition, DeferredKeys> tables;
 
 	private final List<Lane> lanes;
 
@@ -52,7 +56,9 @@ final class OrderedBacklogs {
 	 * @param isByKey whether the order is by key, and not by partition
 	 * @param mayReread whether a record is certainly the same when it is read again
 	 */
-	OrderedBacklogs(List<Lane> lanes, boolean isByKey, Refetcher refetcher, BooleanSupplier mayReread) {
+	OrderedBacklogs(Map<TopicPartition, DeferredKeys> tables, List<Lane> lanes, boolean isByKey, Refetcher refetcher,
+			BooleanSupplier mayReread) {
+		this.tables = tables;
 		this.lanes = lanes;
 		this.mayReread = mayReread;
 		this.keys = new BacklogWatch((delivery) -> isByKey ? keyOf(delivery) : null);
@@ -62,7 +68,7 @@ final class OrderedBacklogs {
 
 	/** Each lane has its own order. */
 	private static @Nullable Object keyOf(Delivery delivery) {
-		Object key = delivery.orderKey();
+		Object key = delivery.polled().orderKey();
 		return (key == null || delivery.context().index() == 0) ? key : Map.entry(delivery.context().index(), key);
 	}
 
@@ -90,8 +96,11 @@ final class OrderedBacklogs {
 		for (PartitionRange range : active) {
 			boolean isShortOfMemory = blocked.containsKey(range.memory().bytes())
 					|| blocked.containsKey(range.memory().queueBytes());
-			KeyDeferrer.deferIfFull(range, isShortOfMemory, () -> this.keys.backlogsOf(range, nowNanos), this.mayReread,
-					() -> this.hasTenants || this.lanes.get(0).dispatcher().waiting() == 0);
+			DeferredKeys table = this.tables.get(range.partition());
+			if (table != null) {
+				KeyDeferrer.deferIfFull(range, table, isShortOfMemory, () -> this.keys.backlogsOf(range, nowNanos),
+						this.mayReread, () -> this.hasTenants || this.lanes.get(0).dispatcher().waiting() == 0);
+			}
 		}
 		blocked.forEach((budget, sharing) -> drop(sharing, budget.limit(), nowNanos));
 	}
@@ -120,8 +129,9 @@ final class OrderedBacklogs {
 		}
 	}
 
-	private static void note(PartitionRange range, @Nullable DeferralObstacle obstacle) {
-		if (range.backlogs() instanceof DeferredKeys table) {
+	private void note(PartitionRange range, @Nullable DeferralObstacle obstacle) {
+		DeferredKeys table = this.tables.get(range.partition());
+		if (table != null) {
 			table.obstacles().setCurrent(obstacle);
 		}
 	}

@@ -1,6 +1,10 @@
 package io.queuestarter.internal.engine.room;
 
+import java.util.Map;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
+
+import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.internal.engine.deferred.DeferredParties;
 import io.queuestarter.internal.engine.delivery.Delivery;
@@ -12,14 +16,16 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRange;
  * backlogs, and moves the retries that hold these up. Records are dropped only if no
  * further party can be deferred. <em>Consumer thread only.</em>
  *
+ * @param tables the deferred parties of each side partition
  * @param mayDefer whether a record's headers tell what it waits for, and are certainly
  * the same when it is read again
  */
-record PartyDeferrer(SidePartition side, BooleanSupplier mayDefer) implements BacklogStrategy {
+record PartyDeferrer(Map<TopicPartition, DeferredParties> tables, SidePartition side,
+		BooleanSupplier mayDefer) implements BacklogStrategy {
 
 	@Override
 	public boolean makeRoom(PartitionRange range, long nowNanos) {
-		DeferredParties parties = (DeferredParties) range.backlogs();
+		DeferredParties parties = Objects.requireNonNull(this.tables.get(range.partition()));
 		boolean isMoving = false;
 		// The copy of a suspect would not be a suspect.
 		if (!range.suspects().exist()) {

@@ -52,10 +52,11 @@ public record QueuedSurplus(List<Lane> lanes, SurplusRule rule, CopyWriter copyW
 			if (this.rule.appliesTo(range) && !range.queues().isPaused() && (isFull || hasPaces)
 					&& this.rule.canMoveFrom(range, lane)) {
 				range.ledger().forEachOutstanding((delivery) -> {
-					boolean isParked = isFull && delivery.isParkedFor(WaitReason.OUTAGE) && lane.movesPausedTenants();
-					boolean isNew = delivery.attempt() == null && delivery.isQueued();
+					boolean isParked = isFull && delivery.waits().isParkedFor(WaitReason.OUTAGE)
+							&& lane.movesPausedTenants();
+					boolean isNew = delivery.attempt() == null && delivery.waits().isQueued();
 					AdmissionDecision decision = (delivery.context().index() == laneIndex && (isParked || isNew)
-							&& (isFull || delivery.isHeldForTenant()) && !isSuspect(delivery))
+							&& (isFull || delivery.waits().isHeldForTenant()) && !isSuspect(delivery))
 									? this.rule.decide(delivery, lane, true, nowNanos) : null;
 					if (decision != null && isParked) {
 						parked.add(delivery);
@@ -86,7 +87,7 @@ public record QueuedSurplus(List<Lane> lanes, SurplusRule rule, CopyWriter copyW
 	 * suspect.
 	 */
 	private static boolean isSuspect(Delivery delivery) {
-		return delivery.waitedFor(WaitReason.SUSPECT) && delivery.range().suspects().exist();
+		return delivery.waits().waitedFor(WaitReason.SUSPECT) && delivery.range().suspects().exist();
 	}
 
 	/**

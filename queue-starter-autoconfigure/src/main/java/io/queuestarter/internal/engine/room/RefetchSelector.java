@@ -42,7 +42,7 @@ record RefetchSelector(List<Lane> lanes, Blockers blockers, Refetcher refetcher,
 				: isRetry.or((delivery) -> this.blockers.isBlocking(delivery, check)).or(surplus(check));
 		boolean hasDropped = false;
 		for (Delivery delivery : check.candidates().stream().filter(isDroppable).toList()) {
-			if (!delivery.goesBeforeWaiting() && isRetry.test(delivery)) {
+			if (!delivery.polled().goesBeforeWaiting() && isRetry.test(delivery)) {
 				delivery.forgetAttempt();
 				hasDropped |= dropContent(delivery);
 			}
@@ -70,7 +70,7 @@ record RefetchSelector(List<Lane> lanes, Blockers blockers, Refetcher refetcher,
 			return this.refetcher.drop(delivery, true);
 		}
 		// The key is cached while the content is still there.
-		delivery.orderKey();
+		delivery.polled().orderKey();
 		return this.refetcher.drop(delivery,
 				delivery.range().role().allowsSkipping() && this.lanes.get(0).routes().sideTopics().areConfigured());
 	}
@@ -86,7 +86,7 @@ record RefetchSelector(List<Lane> lanes, Blockers blockers, Refetcher refetcher,
 		}
 		WaitReason reason = delivery.waitsFor();
 		return reason == WaitReason.OUTAGE || reason == WaitReason.PAUSE
-				|| (delivery.isParked() && delivery.attempt() != null);
+				|| (delivery.waits().isParked() && delivery.attempt() != null);
 	}
 
 	/**
@@ -105,7 +105,7 @@ record RefetchSelector(List<Lane> lanes, Blockers blockers, Refetcher refetcher,
 			.divide(check.candidates().stream().map(laneAndTenant).distinct().count());
 		Map<Object, LongSummaryStatistics> sizes = new HashMap<>();
 		return (delivery) -> {
-			if (!delivery.isQueued() || delivery.waitedFor(WaitReason.FETCH)
+			if (!delivery.waits().isQueued() || delivery.waits().waitedFor(WaitReason.FETCH)
 					|| (check.range().role().allowsSkipping()
 							&& !this.surplus.isOfSlowLane(delivery, check.nowNanos()))) {
 				return false;
@@ -113,7 +113,7 @@ record RefetchSelector(List<Lane> lanes, Blockers blockers, Refetcher refetcher,
 			LongSummaryStatistics before = sizes.computeIfAbsent(laneAndTenant.apply(delivery),
 					(key) -> new LongSummaryStatistics());
 			boolean isSurplus = !allowance.allowsMore(check.range(), before.getSum(), before.getCount());
-			before.accept(delivery.size());
+			before.accept(delivery.polled().size());
 			return isSurplus;
 		};
 	}
@@ -139,7 +139,7 @@ record RefetchSelector(List<Lane> lanes, Blockers blockers, Refetcher refetcher,
 	 * retry.
 	 */
 	static boolean mayDropUntried(Delivery delivery) {
-		return !delivery.isBegun() && !delivery.goesBeforeWaiting();
+		return !delivery.isBegun() && !delivery.polled().goesBeforeWaiting();
 	}
 
 }

@@ -48,11 +48,11 @@ record SidePartition(Blockers blockers, RefetchSelector selector) implements Bac
 	 */
 	private @Nullable Destination destination(Delivery delivery, boolean isWindowFull, boolean isMostlySettled,
 			long nowNanos) {
-		if (!delivery.isParked() && delivery.waitsFor() != WaitReason.PAUSE) {
+		if (!delivery.waits().isParked() && delivery.waitsFor() != WaitReason.PAUSE) {
 			return null;
 		}
 		Routes routes = this.blockers.lane(delivery).routes();
-		long until = delivery.parkedUntil();
+		long until = delivery.waits().parkedUntil();
 		boolean moveHelps = (until != Delivery.NOT_KNOWN)
 				? isWindowFull || Schedule.isFar(TimeUnit.NANOSECONDS.toMillis(until - nowNanos)) : isMostlySettled;
 		return (moveHelps && routes.sideTopics().areConfigured())
@@ -80,7 +80,7 @@ record SidePartition(Blockers blockers, RefetchSelector selector) implements Bac
 		List<Delivery> lowest = new ArrayList<>();
 		range.ledger().forEachOutstanding((delivery) -> {
 			if (lowest.size() < MAX_CONCURRENT_MOVES
-					&& (isUnderWay(delivery) || (shouldMove(delivery) && delivery.mayMove(nowNanos)))) {
+					&& (isUnderWay(delivery) || (shouldMove(delivery) && delivery.waits().mayMove(nowNanos)))) {
 				lowest.add(delivery);
 			}
 		});
@@ -93,7 +93,7 @@ record SidePartition(Blockers blockers, RefetchSelector selector) implements Bac
 	 * operator's command, which a move would replace.
 	 */
 	private static boolean isUnderWay(Delivery delivery) {
-		return delivery.hasRestoreAction() || delivery.waitsFor() == WaitReason.MOVE;
+		return delivery.polled().hasRestoreAction() || delivery.waitsFor() == WaitReason.MOVE;
 	}
 
 	/**
@@ -111,13 +111,14 @@ record SidePartition(Blockers blockers, RefetchSelector selector) implements Bac
 		boolean isRetry = delivery.state() == DeliveryState.WAITING && delivery.attempts() > 0
 				&& (reason == WaitReason.RETRY || reason == WaitReason.RETRY_AFTER || reason == WaitReason.FETCH);
 		return (isRetry || reason == WaitReason.OUTAGE || reason == WaitReason.PAUSE) && delivery.context().isServed()
-				&& (delivery.isDropped() ? delivery.range().dropped().isScattered() : delivery.attempt() != null);
+				&& (delivery.polled().isDropped() ? delivery.range().dropped().isScattered()
+						: delivery.attempt() != null);
 	}
 
 	/** Moves a waiting record to the schedule topic, and returns whether it has tried. */
 	boolean moveIfPossible(Delivery delivery, long nowNanos) {
-		boolean isPossible = !isUnderWay(delivery) && delivery.mayMove(nowNanos) && delivery.context().isServed()
-				&& !delivery.isWithFormerOwner();
+		boolean isPossible = !isUnderWay(delivery) && delivery.waits().mayMove(nowNanos)
+				&& delivery.context().isServed() && !delivery.waits().isWithFormerOwner();
 		if (isPossible) {
 			move(delivery, nowNanos);
 		}
@@ -126,9 +127,9 @@ record SidePartition(Blockers blockers, RefetchSelector selector) implements Bac
 
 	private void move(Delivery delivery, long nowNanos) {
 		Lane lane = this.blockers.lane(delivery);
-		long until = delivery.parkedUntil();
+		long until = delivery.waits().parkedUntil();
 		Destination schedule = lane.routes().schedule(delivery, (until != Delivery.NOT_KNOWN) ? until : nowNanos);
-		if (schedule != null && !delivery.refetchThen(() -> move(delivery, nowNanos))) {
+		if (schedule != null && !delivery.polled().refetchThen(() -> move(delivery, nowNanos))) {
 			lane.settler().interventions().moveAside(delivery, schedule);
 		}
 	}

@@ -1,9 +1,11 @@
 package io.queuestarter.internal.engine.room;
 
 import java.util.Map;
+import java.util.Objects;
 
 import org.apache.kafka.common.TopicPartition;
 
+import io.queuestarter.internal.engine.deferred.DeferredKeys;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
@@ -19,7 +21,7 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRange;
  * log
  */
 record StayInLog(Blockers blockers, RefetchSelector selector, boolean hasLanes,
-		Map<TopicPartition, BacklogStrategy> sources) implements BacklogStrategy {
+		Map<TopicPartition, DeferredKeys> sources) implements BacklogStrategy {
 
 	@Override
 	public boolean makeRoom(PartitionRange range, long nowNanos) {
@@ -43,7 +45,8 @@ record StayInLog(Blockers blockers, RefetchSelector selector, boolean hasLanes,
 
 	@Override
 	public boolean holdOr(Delivery delivery, Runnable enter) {
-		return this.sources.getOrDefault(delivery.source(), NONE).holdOr(delivery, enter);
+		return Objects.<BacklogStrategy>requireNonNullElse(this.sources.get(delivery.source()), NONE)
+			.holdOr(delivery, enter);
 	}
 
 }

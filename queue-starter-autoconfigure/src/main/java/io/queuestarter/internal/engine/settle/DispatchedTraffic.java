@@ -20,8 +20,8 @@ record DispatchedTraffic(Dispatcher<Delivery> dispatcher, Circuit circuit) imple
 		AtomicInteger count = new AtomicInteger();
 		this.dispatcher.forEachInFlight((delivery) -> {
 			Attempt attempt = delivery.attempt();
-			if (attempt != null && !attempt.isDecided() && !attempt.isWaitingForPermit()
-					&& attempt.circuit() == this.circuit && attempt.startedNanos() - nanos <= 0
+			if (attempt != null && !attempt.isDecided() && !attempt.clock().isWaitingForPermit()
+					&& attempt.circuit() == this.circuit && attempt.clock().startedNanos() - nanos <= 0
 					&& !delivery.hasEverFailed() && (tenant == null || tenant.equals(delivery.tenantOrNull()))) {
 				count.incrementAndGet();
 			}

@@ -68,7 +68,7 @@ record FailedRecords(Backoff backoff, RetryBudget budget, ParkedRecords parkedRe
 			this.interventions.publish(attempt.delivery(), destination,
 					new Failure(failure.reason(), attempts, failure.error(), null, cure));
 		}
-		attempt.concluded(AttemptOutcome.NACKED, failure.error());
+		attempt.trace().concluded(AttemptOutcome.NACKED, failure.error());
 		// In an outage pause, an unreadable record has not tested the service, so
 		// another record does.
 		if (failure.kind() == Kind.UNREADABLE) {
@@ -81,7 +81,7 @@ record FailedRecords(Backoff backoff, RetryBudget budget, ParkedRecords parkedRe
 	 */
 	static Optional<String> cureOf(Attempt attempt, AttemptFailure failure) {
 		try {
-			return attempt.diagnosis().cures().apply(attempt, Failures.chain(failure.error()));
+			return attempt.trace().diagnosis().cures().apply(attempt, Failures.chain(failure.error()));
 		}
 		catch (RuntimeException | LinkageError ex) {
 			// The attempt is claimed, so its record must be retried or dead-lettered.
@@ -150,7 +150,7 @@ record FailedRecords(Backoff backoff, RetryBudget budget, ParkedRecords parkedRe
 	 */
 	private static int failuresOf(Attempt attempt) {
 		FailedAttempts counted = attempt.delivery().failedAttempts();
-		return Math.max(attempt.attempt() - attempt.delivery().history().attempts(),
+		return Math.max(attempt.attempt() - attempt.delivery().polled().history().attempts(),
 				Math.max(counted.faults() + counted.outages(), counted.membership().outages()));
 	}
 
@@ -189,7 +189,7 @@ record FailedRecords(Backoff backoff, RetryBudget budget, ParkedRecords parkedRe
 						? "next attempt when the pause ends" : "next attempt in " + delay.toMillis() + " ms");
 			}
 		}
-		attempt.concluded(AttemptOutcome.RETRIED, failure.error());
+		attempt.trace().concluded(AttemptOutcome.RETRIED, failure.error());
 	}
 
 	/**

@@ -98,7 +98,7 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 	}
 
 	private RecordHistory historyOf(Attempt attempt, boolean isOfBatch, long nowNanos) {
-		attempt.delivery().endWait(attempt.startedNanos(), this.time);
+		attempt.delivery().waits().endWait(attempt.clock().startedNanos(), this.time);
 		FailedAttempts failures = attempt.delivery().failedAttempts();
 		long beforeMove = isOfBatch ? 0 : failingNanosBeforeMove(attempt, nowNanos);
 		long failing = failures.isEmpty() ? beforeMove : attempt.workingNanos(nowNanos) - failures.firstNanos();
@@ -111,8 +111,8 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 	private long failingNanosBeforeMove(Attempt attempt, long nowNanos) {
 		Delivery delivery = attempt.delivery();
 		long age = delivery.failedAttempts()
-			.storedAgeMillis(this.time.brokerNow().toEpochMilli(), delivery.timestamp());
-		return (delivery.history().attempts() > 0)
+			.storedAgeMillis(this.time.brokerNow().toEpochMilli(), delivery.polled().timestamp());
+		return (delivery.polled().history().attempts() > 0)
 				? attempt.circuit()
 					.withoutPauses(delivery.tenantOrNull(), TimeUnit.MILLISECONDS.toNanos(Math.max(0, age)), nowNanos)
 				: 0;
@@ -139,7 +139,7 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 		Decision decision = this.rule.decide(failure, history, evidence, this.failedRecords.canDeadLetter(attempt));
 
 		boolean isFirstRefusal = !attempt.delivery().failedAttempts().wasRefused()
-				&& attempt.delivery().history().attempts() == 0;
+				&& attempt.delivery().polled().history().attempts() == 0;
 		addToRecord(attempt, failure, history, decision, nowNanos);
 		Duration asked = delayOfService(attempt, failure);
 		if (asked != null && asked.isPositive()) {
@@ -164,7 +164,8 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 	}
 
 	/** Lets other records wait for the delay that a service has asked for. */
-	private void holdOthers(Attempt attempt, AttemptFailure failure, Scope.Kind concerned, Duration delay, boolean isFirst) {
+	private void holdOthers(Attempt attempt, AttemptFailure failure, Scope.Kind concerned, Duration delay,
+			boolean isFirst) {
 		if (this.refusals.hasTenants()) {
 			this.refusals.holdTenant(attempt, concerned, delay, this.time.nanoTime());
 		}
@@ -195,7 +196,7 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 		// caused it.
 		if (failure.isRefusal() || !history.isInFailedBatch()) {
 			failures.add(failure.error(), attempt.workingNanos(nowNanos) - history.failingFor().toNanos(),
-					attempt.startedNanos());
+					attempt.clock().startedNanos());
 		}
 		if (decision.count() == Count.NO_ATTEMPT) {
 			failures.excludeLastAttempt();
@@ -218,8 +219,8 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 			this.refusals.lowerLimit(attempt, evidence.scope(), failure, nowNanos);
 		}
 		else {
-			this.concurrencyLimit.timedOut(Objects.requireNonNull(evidence.timeoutCause()), attempt.startedNanos(),
-					nowNanos);
+			this.concurrencyLimit.timedOut(Objects.requireNonNull(evidence.timeoutCause()),
+					attempt.clock().startedNanos(), nowNanos);
 		}
 	}
 
@@ -236,7 +237,7 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 	 * empty text.
 	 */
 	static String missingAcknowledgmentHint(Attempt attempt) {
-		return attempt.awaitsAcknowledgment() ? ": the method returned, but acknowledge() was not called" : "";
+		return attempt.hold().awaitsAcknowledgment() ? ": the method returned, but acknowledge() was not called" : "";
 	}
 
 }

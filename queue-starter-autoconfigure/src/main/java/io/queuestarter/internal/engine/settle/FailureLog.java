@@ -52,7 +52,7 @@ final class FailureLog {
 		if (this.causes.size() >= MAX_CAUSES) {
 			this.causes.clear();
 		}
-		String decision = attempt.delivery().lastDecision();
+		String decision = attempt.delivery().failures().lastDecision();
 		String reason = (decision != null) ? " (" + decision + ")" : "";
 		// The attempt is passed as text, because the log limit keeps its arguments in
 		// memory until its next line.

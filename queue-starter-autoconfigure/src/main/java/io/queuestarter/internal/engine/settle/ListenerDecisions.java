@@ -100,7 +100,7 @@ public final class ListenerDecisions {
 					"the recoverer of its error handler has handled it");
 			this.outcomes.recovered(attempt, cause);
 			attempt.delivery().settle(DeliveryState.DECIDING);
-			attempt.concluded(AttemptOutcome.NACKED, cause);
+			attempt.trace().concluded(AttemptOutcome.NACKED, cause);
 		});
 	}
 
@@ -143,7 +143,7 @@ public final class ListenerDecisions {
 	/** Stops the queue, and leaves the record unsettled. */
 	public void stop(Attempt attempt, Throwable error) {
 		this.applier.cutOff(attempt, () -> {
-			attempt.concluded(AttemptOutcome.CANCELLED, error);
+			attempt.trace().concluded(AttemptOutcome.CANCELLED, error);
 			this.applier.stop(attempt.delivery(), error);
 		});
 	}
@@ -155,18 +155,18 @@ public final class ListenerDecisions {
 	 */
 	public void awaitResult(Attempt attempt, Runnable onEnd) {
 		Runnable ended = () -> {
-			if (attempt.isLaterWorkRunning()) {
+			if (attempt.hold().isLaterWorkRunning()) {
 				// The work goes on, and keeps the key as any cancelled call does.
 				attempt.abandon();
 			}
 			else {
 				this.outcomes.unfinished(attempt);
-				attempt.concluded(AttemptOutcome.CANCELLED, null);
+				attempt.trace().concluded(AttemptOutcome.CANCELLED, null);
 			}
 			onEnd.run();
 		};
 		if (!this.applier.applyResult(attempt, () -> {
-			attempt.markParked();
+			attempt.hold().markParked();
 			attempt.delivery().onRelease(ended);
 			attempt.delivery().park(DeliveryState.DECIDING, WaitReason.RESULT, Delivery.NOT_KNOWN);
 		})) {
@@ -178,7 +178,7 @@ public final class ListenerDecisions {
 	public void succeededLater(Attempt attempt) {
 		if (isAwaited(attempt) && attempt.delivery().settle(DeliveryState.WAITING)) {
 			this.outcomes.acknowledged(attempt, RecordEvent.Kind.PROCESSED);
-			attempt.concluded(AttemptOutcome.ACKED, null);
+			attempt.trace().concluded(AttemptOutcome.ACKED, null);
 		}
 	}
 
@@ -188,7 +188,7 @@ public final class ListenerDecisions {
 	 */
 	public void failedLater(Attempt attempt, Throwable error) {
 		if (isAwaited(attempt)) {
-			attempt.concluded(AttemptOutcome.RETRIED, error);
+			attempt.trace().concluded(AttemptOutcome.RETRIED, error);
 			attempt.delivery().failedAttempts().excludeLastAttempt();
 			this.parkedRecords.dispatch(attempt.delivery());
 		}
@@ -213,7 +213,7 @@ public final class ListenerDecisions {
 	}
 
 	private static boolean isAwaited(Attempt attempt) {
-		return attempt.delivery().attempt() == attempt && attempt.delivery().awaitsResult();
+		return attempt.delivery().attempt() == attempt && attempt.delivery().waits().awaitsResult();
 	}
 
 	private static AttemptFailure failureOf(Throwable cause) {
@@ -225,8 +225,8 @@ public final class ListenerDecisions {
 		attempt.delivery().failedAttempts().decided(null);
 		attempt.delivery()
 			.failedAttempts()
-			.add(cause, attempt.workingNanos(attempt.startedNanos()), attempt.startedNanos());
-		return "failed with " + attempt.delivery().lastError();
+			.add(cause, attempt.workingNanos(attempt.clock().startedNanos()), attempt.clock().startedNanos());
+		return "failed with " + attempt.delivery().failures().lastError();
 	}
 
 }

@@ -41,7 +41,7 @@ record OutcomeApplier(Dispatcher<Delivery> dispatcher, Outcomes outcomes, Consum
 	void conclude(Attempt attempt, Runnable consequence) {
 		try {
 			consequence.run();
-			if (attempt.delivery().state() != DeliveryState.SETTLED && !attempt.delivery().awaitsResult()) {
+			if (attempt.delivery().state() != DeliveryState.SETTLED && !attempt.delivery().waits().awaitsResult()) {
 				this.outcomes.unfinished(attempt);
 				this.dispatcher.supersedeIfOutdated(attempt.delivery());
 			}
@@ -49,11 +49,11 @@ record OutcomeApplier(Dispatcher<Delivery> dispatcher, Outcomes outcomes, Consum
 		catch (Throwable ex) {
 			// The decision may be applied only in part, so the record's state is unknown.
 			stop(attempt.delivery(), ex);
-			attempt.concluded(AttemptOutcome.CANCELLED, ex);
+			attempt.trace().concluded(AttemptOutcome.CANCELLED, ex);
 		}
 		finally {
-			if (attempt.claimSlotIfEnded()) {
-				this.dispatcher.release(attempt.slot());
+			if (attempt.hold().claimSlotIfEnded()) {
+				this.dispatcher.release(attempt.hold().slot());
 			}
 		}
 	}

@@ -115,7 +115,8 @@ public final class Outcomes {
 	 * have notes.
 	 */
 	private static boolean hasPassedFilters(Attempt attempt) {
-		return attempt.hasNotes() ? attempt.delivery().hasReachedListener() : attempt.delivery().hasPassedFilters();
+		return attempt.hasNotes() ? attempt.delivery().filters().hasReachedListener()
+				: attempt.delivery().filters().hasPassedFilters();
 	}
 
 	/** Adds an event to the journal that no counter shows. */

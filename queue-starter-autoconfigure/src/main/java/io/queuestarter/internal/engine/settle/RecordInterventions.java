@@ -38,7 +38,8 @@ import io.queuestarter.internal.engine.waiting.Routes;
  * interrupt is postponed. <em>Thread-safe; never blocks.</em>
  */
 public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeApplier applier,
-		ParkedRecords parkedRecords, StuckHandlers stuckHandlers, GivenUpBacklogs givenUp, boolean isOrdered, TimeSource time) {
+		ParkedRecords parkedRecords, StuckHandlers stuckHandlers, GivenUpBacklogs givenUp, boolean isOrdered,
+		TimeSource time) {
 
 	private static final Predicate<Attempt> ANY = (attempt) -> true;
 
@@ -61,16 +62,17 @@ public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeA
 	 * half of its time
 	 */
 	public boolean moveAside(Delivery delivery, Destination destination) {
-		if (!delivery.mayMove(this.time.nanoTime())) {
+		if (!delivery.waits().mayMove(this.time.nanoTime())) {
 			return false;
 		}
-		if (delivery.isHeldForTenant()) {
-			delivery.noteHold();
+		if (delivery.waits().isHeldForTenant()) {
+			delivery.waits().noteHold();
 		}
 		Failure blocking = failure(delivery, DeadLetterReason.BLOCKING, "Would have blocked its partition");
 		// A retry may have started since the record was chosen. After a failed move, no
 		// call is cancelled, or a slow record would never finish.
-		Predicate<Attempt> isSlow = (attempt) -> attempt.isHalfOver(this.time.nanoTime()) && !delivery.hasFailedMove();
+		Predicate<Attempt> isSlow = (attempt) -> attempt.clock().isHalfOver(this.time.nanoTime())
+				&& !delivery.waits().hasFailedMove();
 		return intervene(delivery, true, isSlow, blocking.error(), () -> {
 
 			// A dead letter is not read back for a retry, so it needs no retry state.
@@ -79,7 +81,7 @@ public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeA
 			}
 			Circuit circuit = delivery.lastCircuit();
 			Failure failure = (circuit != null) ? withRetryState(delivery, circuit, blocking) : unattempted(delivery);
-			delivery.noteWait(WaitReason.MOVE, fallbackNanos(delivery, destination));
+			delivery.waits().noteWait(WaitReason.MOVE, fallbackNanos(delivery, destination));
 			return publish(delivery, destination, failure);
 		});
 	}
@@ -100,7 +102,8 @@ public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeA
 	 */
 	private long fallbackNanos(Delivery delivery, Destination destination) {
 		long now = this.time.nanoTime();
-		long due = (destination.kind() == Destination.Kind.SCHEDULED) ? destination.dueNanos() : delivery.readyNanos();
+		long due = (destination.kind() == Destination.Kind.SCHEDULED) ? destination.dueNanos()
+				: delivery.waits().readyNanos();
 		return now + Math.max(due - now, MIN_WRITE_NANOS);
 	}
 
@@ -114,14 +117,14 @@ public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeA
 		if (this.isOrdered || delivery.range().role().isMerge()) {
 			return;
 		}
-		long until = delivery.waitsUntil();
+		long until = delivery.waits().waitsUntil();
 		boolean isLong = until != Delivery.NOT_KNOWN && until - this.time.nanoTime() > LONG_DELAY_NANOS;
 		Destination destination = isLong ? this.routes.delayed(delivery, until) : null;
 		if (destination != null && delivery.move(DeliveryState.WAITING, DeliveryState.DECIDING)) {
 			delivery.runReleaseAction();
 			Failure failure = withRetryState(delivery, attempt.circuit(),
 					failure(delivery, DeadLetterReason.BLOCKING, "Asked for a long delay"));
-			delivery.noteWait(WaitReason.MOVE, until);
+			delivery.waits().noteWait(WaitReason.MOVE, until);
 			if (delivery.move(DeliveryState.DECIDING, DeliveryState.COPYING)) {
 				this.copyWriter.offer(delivery, failure, destination, () -> waitHere(delivery, until));
 			}
@@ -139,15 +142,15 @@ public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeA
 	 * keeps them.
 	 */
 	private Failure withRetryState(Delivery delivery, Circuit circuit, Failure failure) {
-		delivery.endWait(this.time.nanoTime(), this.time);
-		long until = delivery.hasFailed() ? delivery.waitsUntil() : Delivery.NOT_KNOWN;
+		delivery.waits().endWait(this.time.nanoTime(), this.time);
+		long until = delivery.hasFailed() ? delivery.waits().waitsUntil() : Delivery.NOT_KNOWN;
 		long left = (until != Delivery.NOT_KNOWN) ? until - this.time.nanoTime() : 0;
 		Instant now = this.time.brokerNow();
 		long due = (left > 0) ? now.plusNanos(left).toEpochMilli() + 1 : now.toEpochMilli();
 		long working = circuit.workingNanos(delivery.tenantOrNull(), this.time.nanoTime());
 		// A copy with attempts runs alone, so those that do not count are left out.
 		boolean isBatched = delivery.rejoinsBatches(this.time.nanoTime()) && !delivery.failedAttempts().isCounted();
-		int attempts = isBatched ? delivery.history().attempts() : delivery.attempts();
+		int attempts = isBatched ? delivery.polled().history().attempts() : delivery.attempts();
 		return new Failure(failure.reason(), attempts, failure.error(),
 				delivery.failedAttempts().toRetryState(now.toEpochMilli(), working, due), null);
 	}
@@ -168,7 +171,7 @@ public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeA
 		return interveneForOperator(delivery, true, failure.error(), () -> {
 			onClaim.accept(delivery);
 			return publish(delivery, destination, failure);
-		}) || delivery.refetchThen(() -> deadLetter(delivery, destination, why, onClaim));
+		}) || delivery.polled().refetchThen(() -> deadLetter(delivery, destination, why, onClaim));
 	}
 
 	/**
@@ -177,7 +180,7 @@ public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeA
 	 */
 	public void deadLetterForCrash(Delivery delivery, Destination destination, String why) {
 		if (!write(delivery, destination, failure(delivery, DeadLetterReason.CRASH, why))) {
-			delivery.refetchThen(() -> deadLetterForCrash(delivery, destination, why));
+			delivery.polled().refetchThen(() -> deadLetterForCrash(delivery, destination, why));
 		}
 	}
 
@@ -222,7 +225,7 @@ public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeA
 	public boolean mustKeepWaiting(Delivery delivery) {
 		WaitReason reason = delivery.waitsFor();
 		TaskQueue<Delivery> queue = delivery.queue();
-		boolean isOnItsWay = this.isOrdered && delivery.isOutOfLine() && reason != WaitReason.SCHEDULE
+		boolean isOnItsWay = this.isOrdered && delivery.order().isOutOfLine() && reason != WaitReason.SCHEDULE
 				&& delivery.range().role().isSchedule();
 		boolean isHeld = (reason == WaitReason.SUSPECT) ? !delivery.range().suspects().isAllowed(delivery)
 				: reason != null && (reason.outlastsRetry() || this.stuckHandlers.holdsKeyOf(delivery));
@@ -256,8 +259,12 @@ public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeA
 	 * @return the number of records
 	 */
 	public int deadLetterPaused(boolean dryRun) {
-		List<Delivery> paused = this.parkedRecords.limits().outages().snapshot().stream()
-			.filter((delivery) -> this.routes.deadLetter(delivery) != null).toList();
+		List<Delivery> paused = this.parkedRecords.limits()
+			.outages()
+			.snapshot()
+			.stream()
+			.filter((delivery) -> this.routes.deadLetter(delivery) != null)
+			.toList();
 		int count = (int) this.givenUp.giveUp(paused, dryRun);
 		for (Delivery delivery : paused) {
 			count += (dryRun || giveUpForOperator(delivery)) ? 1 : 0;
@@ -265,12 +272,16 @@ public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeA
 		return count;
 	}
 
-	/** Whether a record belongs to a backlog that an operator has given up. Takes no lock. */
+	/**
+	 * Whether a record belongs to a backlog that an operator has given up. Takes no lock.
+	 */
 	public boolean isGivenUp(Delivery delivery) {
 		return this.givenUp.cover(delivery);
 	}
 
-	/** Dead-letters a record of an outage pause. Returns false if that has had no effect. */
+	/**
+	 * Dead-letters a record of an outage pause. Returns false if that has had no effect.
+	 */
 	public boolean giveUpForOperator(Delivery delivery) {
 		Destination letters = this.routes.deadLetter(delivery);
 		return letters != null && deadLetter(delivery, letters, "Dead-lettered by an operator during a pause");
@@ -282,10 +293,12 @@ public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeA
 	 */
 	public void giveUpOnPausedTenants(Duration after) {
 		long sentBefore = this.time.brokerNow().minus(after).toEpochMilli();
-		for (Delivery delivery : this.parkedRecords.limits().outages().ofTenantsPausedFor(after, this.time.nanoTime())) {
-			boolean isOld = delivery.sourceTimestamp() <= sentBefore
-					|| this.time.nanoTime() - delivery.admittedNanos() >= after.toNanos();
-			if (isOld && !delivery.hasRestoreAction() && !delivery.isTenantPaused()
+		for (Delivery delivery : this.parkedRecords.limits()
+			.outages()
+			.ofTenantsPausedFor(after, this.time.nanoTime())) {
+			boolean isOld = delivery.polled().sourceTimestamp() <= sentBefore
+					|| this.time.nanoTime() - delivery.polled().admittedNanos() >= after.toNanos();
+			if (isOld && !delivery.polled().hasRestoreAction() && !delivery.waits().isTenantPaused()
 					&& !this.parkedRecords.isPaused(delivery.source())) {
 				giveUp(delivery);
 			}
@@ -303,13 +316,13 @@ public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeA
 					"Its tenant was down for retry.give-up-after, so it was given up"));
 		}
 		else {
-			delivery.refetchThen(() -> giveUp(delivery));
+			delivery.polled().refetchThen(() -> giveUp(delivery));
 		}
 	}
 
 	/** Queues a record that waits for its next attempt. Returns false for any other. */
 	public boolean endRetryDelay(Delivery delivery) {
-		if (!(delivery.waitedFor(WaitReason.RETRY) || delivery.waitedFor(WaitReason.RETRY_AFTER))
+		if (!(delivery.waits().waitedFor(WaitReason.RETRY) || delivery.waits().waitedFor(WaitReason.RETRY_AFTER))
 				|| !delivery.move(DeliveryState.WAITING, DeliveryState.DECIDING)) {
 			return false;
 		}
@@ -359,18 +372,18 @@ public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeA
 		Attempt attempt = delivery.attempt();
 		AtomicBoolean taken = new AtomicBoolean();
 		if (attempt == null || !mayCancel.test(attempt) || !this.applier.cutOff(attempt, () -> {
-			attempt.concluded(AttemptOutcome.CANCELLED, why);
+			attempt.trace().concluded(AttemptOutcome.CANCELLED, why);
 			taken.set(consequence.getAsBoolean());
 		})) {
 			return false;
 		}
-		attempt.cancel();
+		attempt.cancellation().cancel();
 		this.stuckHandlers.add(attempt, this.time.nanoTime());
 		return taken.get();
 	}
 
 	private static Failure failure(Delivery delivery, DeadLetterReason reason, String why) {
-		String last = delivery.lastError();
+		String last = delivery.failures().lastError();
 		QueueException error = new QueueException((last != null) ? why + " after " + last : why, null);
 		// The queue's own stack says nothing about the record, and would enlarge its
 		// copy.

@@ -63,8 +63,8 @@ final class ServiceHealth {
 
 	private final TimeSource time;
 
-	ServiceHealth(Dispatcher<Delivery> dispatcher, ConcurrencyLimit concurrencyLimit, Refusals refusals, LaneLimits limits,
-			Holding holding, TimeSource time) {
+	ServiceHealth(Dispatcher<Delivery> dispatcher, ConcurrencyLimit concurrencyLimit, Refusals refusals,
+			LaneLimits limits, Holding holding, TimeSource time) {
 		this.time = time;
 		this.holding = holding;
 		this.dispatcher = dispatcher;
@@ -88,8 +88,8 @@ final class ServiceHealth {
 		}
 		this.readableTopics.add(attempt);
 		Delivery delivery = attempt.delivery();
-		this.concurrencyLimit.succeeded(attempt.startedNanos(), nowNanos);
-		attempt.circuit().succeeded(delivery.tenantOrNull(), attempt.startedNanos(), nowNanos);
+		this.concurrencyLimit.succeeded(attempt.clock().startedNanos(), nowNanos);
+		attempt.circuit().succeeded(delivery.tenantOrNull(), attempt.clock().startedNanos(), nowNanos);
 		if (attempt.circuit().pausesForKeys()) {
 			attempt.circuit().keySucceeded(startOf(delivery), nowNanos);
 		}
@@ -122,7 +122,7 @@ final class ServiceHealth {
 		}
 		FailedAttempts earlier = attempt.delivery().failedAttempts();
 		TimeoutCause cause = (!earlier.isHeld() && looksLikeTimeout(attempt, failure, nowNanos))
-				? this.concurrencyLimit.noteTimeout(attempt.startedNanos(), nowNanos) : null;
+				? this.concurrencyLimit.noteTimeout(attempt.clock().startedNanos(), nowNanos) : null;
 		// A tenant that keeps timing out may hang alone. But other instances may also
 		// have overloaded a service that all tenants share.
 		String tenant = attempt.delivery().tenantOrNull();
@@ -150,8 +150,8 @@ final class ServiceHealth {
 		noteInBreaker(attempt, failure, nowNanos);
 		if (countsForKeys(attempt, failure) && !earlier.hasFault()) {
 			Delivery delivery = attempt.delivery();
-			circuit.keyFailed(Objects.requireNonNullElse(delivery.orderKey(), delivery.source()), startOf(delivery),
-					attempt.startedNanos(), nowNanos);
+			circuit.keyFailed(Objects.requireNonNullElse(delivery.polled().orderKey(), delivery.source()),
+					startOf(delivery), attempt.clock().startedNanos(), nowNanos);
 		}
 		if (failure.isOutage() && mayPauseAll(attempt) && !(earlier.isHeld() && failsAlone(attempt))) {
 			circuit.pauseOfAll().withoutSuccess().failed(idOf(attempt), circuit.workingNanos(null, nowNanos));
@@ -210,7 +210,7 @@ final class ServiceHealth {
 	}
 
 	private static RecordStart startOf(Delivery delivery) {
-		return new RecordStart(delivery.admittedNanos(), delivery.firstStartNanos(), delivery.startNumber());
+		return new RecordStart(delivery.polled().admittedNanos(), delivery.firstStartNanos(), delivery.startNumber());
 	}
 
 	private Evidence.Keys keysOf(Attempt attempt, long nowNanos) {
@@ -245,7 +245,7 @@ final class ServiceHealth {
 			return State.MAY_PAUSE;
 		}
 		return (attempt.circuit().nanosSinceLastPause(attempt.delivery().tenantOrNull(), nowNanos) < nowNanos
-				- attempt.startedNanos()) ? State.WAS_PAUSED : otherwise;
+				- attempt.clock().startedNanos()) ? State.WAS_PAUSED : otherwise;
 	}
 
 	/**
@@ -256,7 +256,7 @@ final class ServiceHealth {
 	private boolean looksLikeTimeout(Attempt attempt, AttemptFailure failure, long nowNanos) {
 		return failure.kind() != Kind.UNREADABLE
 				&& (failure.isAnyTimeout() || (!failure.isChosenByHandler() && this.concurrencyLimit
-					.noteFailure(attempt.startedNanos(), nowNanos, attempt.outagePause().isPaused())));
+					.noteFailure(attempt.clock().startedNanos(), nowNanos, attempt.outagePause().isPaused())));
 	}
 
 	/**
@@ -272,7 +272,7 @@ final class ServiceHealth {
 		if (mayPause) {
 			attempt.circuit()
 				.failed(callOf(attempt, failure,
-						!attempt.delivery().hasFailed() && !attempt.delivery().followsFailure(), nowNanos),
+						!attempt.delivery().hasFailed() && !attempt.delivery().order().followsFailure(), nowNanos),
 						trafficOf(attempt));
 		}
 		return scope;
@@ -289,9 +289,9 @@ final class ServiceHealth {
 		// Refusals that have lasted for ten minutes count anew, as an outage.
 		Delivery delivery = attempt.delivery();
 		boolean isFirst = !delivery.hasEverFailed()
-				|| (delivery.failedAttempts().isOnlyRefused() && delivery.history().attempts() == 0);
+				|| (delivery.failedAttempts().isOnlyRefused() && delivery.polled().history().attempts() == 0);
 		// After a takeover, all failing keys that were deferred start together.
-		isFirst &= !delivery.range().backlogs().isInherited(delivery.offset()) && !delivery.followsFailure();
+		isFirst &= !delivery.range().backlogs().isInherited(delivery.offset()) && !delivery.order().followsFailure();
 		attempt.circuit().failed(callOf(attempt, failure, isFirst, nowNanos), trafficOf(attempt));
 	}
 
@@ -300,7 +300,7 @@ final class ServiceHealth {
 		Delivery delivery = attempt.delivery();
 		boolean isFirstHere = isFirst || (!delivery.hasFailed() && delivery.failedAttempts().hasOutage()
 				&& delivery.range().isFromEarlierAssignment(delivery, this.time));
-		return new FailedCall(attempt.startedNanos(), nowNanos, failure.error(), isOutage, isFirst, isFirstHere,
+		return new FailedCall(attempt.clock().startedNanos(), nowNanos, failure.error(), isOutage, isFirst, isFirstHere,
 				delivery.tenantOrNull());
 	}
 
@@ -309,7 +309,7 @@ final class ServiceHealth {
 	}
 
 	private static Object idOf(Attempt attempt) {
-		return List.of(attempt.delivery().source(), attempt.delivery().sourceOffset());
+		return List.of(attempt.delivery().source(), attempt.delivery().polled().sourceOffset());
 	}
 
 }

@@ -99,7 +99,8 @@ public final class Settler implements AttemptResultListener {
 				this.interventions, routes, outcomes, new FailureLog(queue, time::nanoTime), time);
 		this.listenerDecisions = new ListenerDecisions(this.applier, records, parkedRecords, outcomes);
 		this.refusals = new Refusals(dispatcher, concurrencyLimit, parkedRecords.limits().busy());
-		this.health = new ServiceHealth(dispatcher, concurrencyLimit, this.refusals, parkedRecords.limits(), rule.holding(), time);
+		this.health = new ServiceHealth(dispatcher, concurrencyLimit, this.refusals, parkedRecords.limits(),
+				rule.holding(), time);
 		this.failureHandler = new FailureHandler(rule, this.health, concurrencyLimit, this.refusals, records,
 				this.listenerDecisions, this.tenantFailures, time);
 		this.slowRecords = new SlowRecordWatch(dispatcher, time);
@@ -145,8 +146,8 @@ public final class Settler implements AttemptResultListener {
 				// once.
 				this.health.succeeded(attempt, now);
 				this.outcomes.acknowledged(attempt, kind);
-				this.slowRecords.succeeded(now - attempt.startedNanos());
-				attempt.concluded(AttemptOutcome.ACKED, null);
+				this.slowRecords.succeeded(now - attempt.clock().startedNanos());
+				attempt.trace().concluded(AttemptOutcome.ACKED, null);
 				this.parkedRecords.limits().outages().openIfEnded(pause);
 			});
 		}
@@ -174,7 +175,7 @@ public final class Settler implements AttemptResultListener {
 	 */
 	private void concludeWithoutEvidence(Attempt attempt, RecordEvent.Kind kind) {
 		this.outcomes.acknowledged(attempt, kind);
-		attempt.concluded(AttemptOutcome.ACKED, null);
+		attempt.trace().concluded(AttemptOutcome.ACKED, null);
 		this.parkedRecords.limits().outages().tryAnother(attempt.outagePause());
 	}
 
@@ -182,7 +183,7 @@ public final class Settler implements AttemptResultListener {
 	public void failed(Attempt attempt, Throwable error) {
 		if (Failures.isOutOfMemory(error)) {
 			this.applier.applyResult(attempt, () -> {
-				attempt.concluded(AttemptOutcome.CANCELLED, error);
+				attempt.trace().concluded(AttemptOutcome.CANCELLED, error);
 				this.applier.stop(attempt.delivery(), error);
 			});
 			this.outOfMemoryLogLimit.warn(LOGGER,
@@ -266,13 +267,14 @@ public final class Settler implements AttemptResultListener {
 		attempt.run(() -> this.applier.conclude(attempt, () -> {
 			this.outcomes.abandoned();
 			this.health.cancelled();
-			attempt.concluded(AttemptOutcome.CANCELLED, null);
+			attempt.trace().concluded(AttemptOutcome.CANCELLED, null);
 		}));
 		this.stuckHandlers.add(attempt, this.time.nanoTime());
 	}
 
 	/**
-	 * Times out and cancels overdue attempts, releases slots of stuck handlers and asks the limits again. Must not be called concurrently.
+	 * Times out and cancels overdue attempts, releases slots of stuck handlers and asks
+	 * the limits again. Must not be called concurrently.
 	 */
 	public void runPeriodicChecks() {
 		long nowNanos = this.time.nanoTime();
@@ -297,13 +299,13 @@ public final class Settler implements AttemptResultListener {
 				"Not processed before " + attempt.deadline() + FailureHandler.missingAcknowledgmentHint(attempt)
 						+ ((obstacle != null) ? "; the request was still waiting for " + obstacle : ""));
 		// With the handler's stack, logs and dead letters show where it hangs.
-		timeout.setStackTrace(attempt.stack().toArray(StackTraceElement[]::new));
+		timeout.setStackTrace(attempt.cancellation().stack().toArray(StackTraceElement[]::new));
 		if (this.applier.cutOff(attempt, () -> {
 			this.outcomes.timedOut();
-			attempt.concluded(AttemptOutcome.TIMED_OUT, timeout);
+			attempt.trace().concluded(AttemptOutcome.TIMED_OUT, timeout);
 			this.failureHandler.timedOut(attempt, timeout, obstacle != null);
 		})) {
-			attempt.cancel();
+			attempt.cancellation().cancel();
 			this.stuckHandlers.add(attempt, nowNanos);
 		}
 	}

@@ -124,8 +124,9 @@ public final class SlowRecordWatch {
 		LongStream.Builder ages = LongStream.builder();
 		this.dispatcher.forEachInFlight((delivery) -> {
 			Attempt attempt = delivery.attempt();
-			if (attempt != null && !attempt.isWaitingForPermit() && nowNanos - attempt.startedNanos() >= SLOW_NANOS) {
-				ages.add(nowNanos - attempt.startedNanos());
+			if (attempt != null && !attempt.clock().isWaitingForPermit()
+					&& nowNanos - attempt.clock().startedNanos() >= SLOW_NANOS) {
+				ages.add(nowNanos - attempt.clock().startedNanos());
 			}
 		});
 		return ages.build().toArray();

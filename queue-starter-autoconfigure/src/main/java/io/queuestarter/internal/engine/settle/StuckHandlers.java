@@ -145,12 +145,12 @@ public final class StuckHandlers implements RecordHolder {
 
 	/** Called on the worker thread before the handler. */
 	void entered(Attempt attempt) {
-		this.handlers.get(attempt.slot()).lazySet(attempt);
+		this.handlers.get(attempt.hold().slot()).lazySet(attempt);
 	}
 
 	/** Called on the worker thread after the handler. */
 	void left(Attempt attempt) {
-		this.handlers.get(attempt.slot()).compareAndSet(attempt, null);
+		this.handlers.get(attempt.hold().slot()).compareAndSet(attempt, null);
 	}
 
 	/** An attempt was cancelled while its handler ran. May be called more than once. */
@@ -223,7 +223,7 @@ public final class StuckHandlers implements RecordHolder {
 			.map((handler) -> handler.attempt.delivery())
 			.filter((delivery) -> delivery.isEnded()
 					&& ((delivery.range().partition().equals(partition) && delivery.offset() == offset)
-							|| (delivery.source().equals(partition) && delivery.sourceOffset() == offset)))
+							|| (delivery.source().equals(partition) && delivery.polled().sourceOffset() == offset)))
 			.findAny();
 	}
 
@@ -236,7 +236,7 @@ public final class StuckHandlers implements RecordHolder {
 			.filter(Cancelled::holdsKey)
 			.map((handler) -> handler.key)
 			.collect(Collectors.toSet());
-		this.parked.keySet().removeIf((delivery) -> !delivery.isParkedFor(WaitReason.CALL));
+		this.parked.keySet().removeIf((delivery) -> !delivery.waits().isParkedFor(WaitReason.CALL));
 		List<Runnable> freed = new ArrayList<>();
 		for (Delivery delivery : List.copyOf(this.parked.keySet())) {
 			if (!held.contains(this.dispatcher.keyOf(delivery))) {
@@ -256,7 +256,7 @@ public final class StuckHandlers implements RecordHolder {
 		for (AtomicReference<@Nullable Attempt> slot : this.handlers) {
 			Attempt attempt = slot.get();
 			if (attempt != null && attempt.isOverdueAfterResult(nowNanos)) {
-				attempt.cancel();
+				attempt.cancellation().cancel();
 				add(attempt, nowNanos);
 				this.overdueLogLimit.warn(LOGGER,
 						"Handler of {} was still running at its deadline, and was cancelled; the result that it had already reported still applies",
@@ -280,7 +280,8 @@ public final class StuckHandlers implements RecordHolder {
 			return null;
 		}
 		long stuck = this.cancelled.stream()
-			.filter((handler) -> nowNanos - handler.sinceNanos >= this.graceNanos && !handler.attempt.hasLeft())
+			.filter((handler) -> nowNanos - handler.sinceNanos >= this.graceNanos
+					&& !handler.attempt.cancellation().hasLeft())
 			.map((handler) -> handler.attempt)
 			.distinct()
 			.count();
@@ -298,7 +299,7 @@ public final class StuckHandlers implements RecordHolder {
 	 */
 	private boolean checkCancelled(Cancelled handler, long nowNanos) {
 		Attempt attempt = handler.attempt;
-		if (attempt.hasLeft()) {
+		if (attempt.cancellation().hasLeft()) {
 			if (handler.leaked) {
 				handler.leaked = false;
 				this.leaked.decrementAndGet();
@@ -307,7 +308,7 @@ public final class StuckHandlers implements RecordHolder {
 		}
 		if (handler.key != null && !handler.hasKeyOfSlot) {
 			handler.hasKeyOfSlot = true;
-			this.dispatcher.releaseKey(attempt.slot(), () -> !attempt.isSlotClaimed());
+			this.dispatcher.releaseKey(attempt.hold().slot(), () -> !attempt.hold().isSlotClaimed());
 		}
 		if (handler.graceEnd == null && nowNanos - handler.sinceNanos >= this.graceNanos) {
 			handler.graceEnd = this.time.now();
@@ -315,13 +316,13 @@ public final class StuckHandlers implements RecordHolder {
 		if (nowNanos - handler.sinceNanos >= POSTPONED_NANOS) {
 			handler.interruptIfPostponed();
 		}
-		boolean isPostponed = attempt.isInterruptPostponed();
+		boolean isPostponed = attempt.cancellation().isInterruptPostponed();
 		if (!handler.leaked && handler.graceEnd != null && (isPostponed || this.ignoring < this.maxLeaked)
-				&& attempt.claimSlot()) {
+				&& attempt.hold().claimSlot()) {
 			handler.leaked = true;
 			this.leaked.incrementAndGet();
 			this.ignoring += isPostponed ? 0 : 1;
-			this.dispatcher.release(attempt.slot());
+			this.dispatcher.release(attempt.hold().slot());
 			this.leakLogLimit.warn(LOGGER, "Handler of {} ignored cancellation; its slot was released ({}){}", attempt,
 					isPostponed ? "it is interrupted after five minutes, because its server would work on"
 							: this.ignoring + " of " + this.maxLeaked + " allowed",
@@ -333,12 +334,12 @@ public final class StuckHandlers implements RecordHolder {
 	/** Returns whether the work of a handler that has returned has ended, too. */
 	private boolean checkLaterWork(Cancelled handler, long nowNanos) {
 		Attempt attempt = handler.attempt;
-		attempt.giveUpIfOverMaximum(nowNanos);
-		if (attempt.hasEnded()) {
+		attempt.hold().giveUpIfOverMaximum(nowNanos);
+		if (attempt.hold().hasEnded()) {
 			return true;
 		}
-		if (attempt.claimSlot()) {
-			this.dispatcher.release(attempt.slot());
+		if (attempt.hold().claimSlot()) {
+			this.dispatcher.release(attempt.hold().slot());
 		}
 		if (handler.graceEnd == null && nowNanos - handler.sinceNanos >= this.graceNanos) {
 			handler.graceEnd = this.time.now();
@@ -357,7 +358,7 @@ public final class StuckHandlers implements RecordHolder {
 		Set<Thread> workers = new HashSet<>();
 		List<Attempt> calls = new ArrayList<>();
 		for (Cancelled handler : this.cancelled) {
-			Thread worker = handler.attempt.worker();
+			Thread worker = handler.attempt.cancellation().worker();
 			if (handler.isStuck && worker != null && workers.add(worker)) {
 				calls.add(handler.attempt);
 			}
@@ -410,7 +411,8 @@ public final class StuckHandlers implements RecordHolder {
 	public @Nullable Blockage blockage() {
 		// The field is not updated while the queue is stopped, but its handlers may
 		// still return.
-		return this.cancelled.stream().allMatch((handler) -> handler.attempt.hasLeft()) ? null : this.blockage;
+		return this.cancelled.stream().allMatch((handler) -> handler.attempt.cancellation().hasLeft()) ? null
+				: this.blockage;
 	}
 
 	/**
@@ -469,19 +471,21 @@ public final class StuckHandlers implements RecordHolder {
 
 		/** Any thread may call it. Returns whether it had an effect. */
 		boolean interruptIfPostponed() {
-			boolean isPostponed = this.attempt.isInterruptPostponed() && !this.attempt.hasLeft();
+			boolean isPostponed = this.attempt.cancellation().isInterruptPostponed()
+					&& !this.attempt.cancellation().hasLeft();
 			if (isPostponed) {
-				this.attempt.interrupt();
+				this.attempt.cancellation().interrupt();
 			}
 			return isPostponed;
 		}
 
 		boolean countsTowardsMaximum() {
-			return this.leaked && !this.attempt.isInterruptPostponed() && !this.attempt.hasLeft();
+			return this.leaked && !this.attempt.cancellation().isInterruptPostponed()
+					&& !this.attempt.cancellation().hasLeft();
 		}
 
 		boolean holdsKey() {
-			return this.key != null && !this.attempt.hasEnded() && !(this.isSkipped && this.graceEnd != null);
+			return this.key != null && !this.attempt.hold().hasEnded() && !(this.isSkipped && this.graceEnd != null);
 		}
 
 	}

@@ -43,7 +43,7 @@ final class Throttling {
 		if (attempt.delivery().hasFailed() && attempt.delivery().failedAttempts().wasThrottled()) {
 			this.period.set(null);
 		}
-		else if (attempt.startedNanos() - current.sinceNanos >= 0 && current.successes.get() < MIN_SUCCESSES) {
+		else if (attempt.clock().startedNanos() - current.sinceNanos >= 0 && current.successes.get() < MIN_SUCCESSES) {
 			current.successes.incrementAndGet();
 		}
 	}

@@ -28,11 +28,12 @@ final class DroppedFollowers {
 	private @Nullable OfKey reading;
 
 	void add(Delivery delivery) {
-		this.keys.computeIfAbsent(delivery.orderKey(), (key) -> new OfKey()).dropped.put(delivery.offset(), delivery);
+		this.keys.computeIfAbsent(delivery.polled().orderKey(), (key) -> new OfKey()).dropped.put(delivery.offset(),
+				delivery);
 	}
 
 	void remove(Delivery delivery) {
-		this.keys.computeIfPresent(delivery.orderKey(), (key, records) -> {
+		this.keys.computeIfPresent(delivery.polled().orderKey(), (key, records) -> {
 			records.dropped.remove(delivery.offset());
 			return records.dropped.isEmpty() ? null : records;
 		});
@@ -40,7 +41,7 @@ final class DroppedFollowers {
 
 	/** Whether a record of this one's key is dropped. */
 	boolean hasKeyOf(Delivery delivery) {
-		return this.keys.containsKey(delivery.orderKey());
+		return this.keys.containsKey(delivery.polled().orderKey());
 	}
 
 	int keys() {
@@ -52,13 +53,13 @@ final class DroppedFollowers {
 	 * wanted yet must be the next of its key.
 	 */
 	boolean tryRestore(Delivery delivery, boolean isWanted, long bytesPerKey) {
-		OfKey records = Objects.requireNonNull(this.keys.get(delivery.orderKey()));
+		OfKey records = Objects.requireNonNull(this.keys.get(delivery.polled().orderKey()));
 		if (!isWanted && (records.dropped.firstKey() != delivery.offset() || !records.isBelow(bytesPerKey))) {
 			return false;
 		}
 		this.reading = isWanted ? records : this.reading;
 		records.restored.add(delivery);
-		records.bytes += delivery.size();
+		records.bytes += delivery.polled().size();
 		return true;
 	}
 
@@ -86,7 +87,7 @@ final class DroppedFollowers {
 
 		boolean isBelow(long maxBytes) {
 			while (!this.restored.isEmpty() && this.restored.element().record() == null) {
-				this.bytes -= this.restored.remove().size();
+				this.bytes -= this.restored.remove().polled().size();
 			}
 			return this.bytes < maxBytes;
 		}

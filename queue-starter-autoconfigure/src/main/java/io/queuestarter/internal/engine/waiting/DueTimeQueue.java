@@ -88,7 +88,7 @@ final class DueTimeQueue {
 				this.time.nanoTime() + TimeUnit.MILLISECONDS.toNanos(left))) {
 			return;
 		}
-		Entry entry = new Entry(dueMillis, delivery.sourceOffset(), this.sequence++, delivery,
+		Entry entry = new Entry(dueMillis, delivery.polled().sourceOffset(), this.sequence++, delivery,
 				reason == WaitReason.SCHEDULE);
 		if (left <= 0) {
 			this.gatherSince = (this.gatherSince > 0) ? this.gatherSince : now;

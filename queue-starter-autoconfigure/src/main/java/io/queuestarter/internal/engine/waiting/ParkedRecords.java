@@ -16,9 +16,9 @@ import io.queuestarter.internal.engine.limit.LaneLimits;
 
 /**
  * Holds the records of one lane that are <em>parked</em>: they wait in memory, and use
- * neither a thread nor a slot. A record may wait for a retry delay or a due time. Afterwards it is queued for a slot again.
- * Retries have a task queue of their own, which takes turns with the partitions.
- * <em>Thread-safe.</em>
+ * neither a thread nor a slot. A record may wait for a retry delay or a due time.
+ * Afterwards it is queued for a slot again. Retries have a task queue of their own, which
+ * takes turns with the partitions. <em>Thread-safe.</em>
  */
 public final class ParkedRecords {
 
@@ -49,7 +49,7 @@ public final class ParkedRecords {
 		this.dueTimes = new DueTimeQueue(timer, time, time::now, this::dispatch);
 		this.retryTimes = new DueTimeQueue(timer, time, time::brokerNow, this::dispatch);
 		this.time = time;
-		}
+	}
 
 	/** What keeps queued records from starting. */
 	public LaneLimits limits() {
@@ -99,11 +99,11 @@ public final class ParkedRecords {
 	 * @return whether the record may start
 	 */
 	public boolean admitAfterPredecessors(Delivery delivery) {
-		Predecessors earlier = delivery.predecessors();
+		Predecessors earlier = delivery.order().predecessors();
 		long until = (earlier != null) ? earlier.refusedUntilNanos() : Delivery.NOT_KNOWN;
 		long left = (until != Delivery.NOT_KNOWN) ? until - this.time.nanoTime() : 0;
 		// An operator may have ended that wait.
-		if (left <= 0 || delivery.waitedFor(WaitReason.RETRY) || delivery.isBegun()) {
+		if (left <= 0 || delivery.waits().waitedFor(WaitReason.RETRY) || delivery.isBegun()) {
 			return true;
 		}
 		if (delivery.park(DeliveryState.QUEUED, WaitReason.RETRY, until)) {
@@ -120,7 +120,8 @@ public final class ParkedRecords {
 	public void dispatch(Delivery delivery) {
 		TaskQueue<Delivery> partitionQueue = delivery.queue();
 		boolean isFirst = delivery.attempt() == null;
-		// In the task queue of its partition, any retry would join a batch. So it waits there
+		// In the task queue of its partition, any retry would join a batch. So it waits
+		// there
 		// only for a pause that the gate does not know.
 		boolean isPaused = partitionQueue != null && partitionQueue.isPaused()
 				&& !this.limits.partitions().covers(delivery);
@@ -131,7 +132,10 @@ public final class ParkedRecords {
 		}
 	}
 
-	/** Number of parked records, with those that the gate has parked, but without those that wait for their scheduled time. */
+	/**
+	 * Number of parked records, with those that the gate has parked, but without those
+	 * that wait for their scheduled time.
+	 */
 	public int waiting() {
 		return this.retryDelays.waiting() + this.dueTimes.waiting() + this.retryTimes.waiting()
 				+ this.dispatcher.parked();

@@ -82,7 +82,7 @@ final class RefetchQueue {
 	 * wait for one of its key, or for a hold that does not concern the other tenants.
 	 */
 	private boolean goesFirst(Delivery delivery) {
-		return delivery.waitsFor() != WaitReason.KEY && (this.isOfOneTenant || !delivery.isHeldForTenant());
+		return delivery.waitsFor() != WaitReason.KEY && (this.isOfOneTenant || !delivery.waits().isHeldForTenant());
 	}
 
 	PartitionRange range() {
@@ -128,7 +128,11 @@ final class RefetchQueue {
 
 	/** Forgets records that were skipped or released. */
 	void forgetEnded() {
-		this.dropped.values().stream().filter((delivery) -> !delivery.isDropped()).toList().forEach(this::remove);
+		this.dropped.values()
+			.stream()
+			.filter((delivery) -> !delivery.polled().isDropped())
+			.toList()
+			.forEach(this::remove);
 	}
 
 	private void remove(Delivery delivery) {
@@ -150,7 +154,7 @@ final class RefetchQueue {
 	}
 
 	private void wakeRestored() {
-		while (!this.wanted.isEmpty() && !this.wanted.element().isDropped()) {
+		while (!this.wanted.isEmpty() && !this.wanted.element().polled().isDropped()) {
 			Delivery delivery = this.wanted.remove();
 			if (endWait(delivery)) {
 				this.woken.computeIfAbsent(Objects.requireNonNull(delivery.queue()), (queue) -> new ArrayList<>())
@@ -169,7 +173,8 @@ final class RefetchQueue {
 	}
 
 	private static boolean endWait(Delivery delivery) {
-		return delivery.waitedFor(WaitReason.FETCH) && delivery.move(DeliveryState.WAITING, DeliveryState.QUEUED);
+		return delivery.waits().waitedFor(WaitReason.FETCH)
+				&& delivery.move(DeliveryState.WAITING, DeliveryState.QUEUED);
 	}
 
 	/** Queues a record for a slot, if it was parked until its content is fetched. */
@@ -206,8 +211,8 @@ final class RefetchQueue {
 	 */
 	private boolean wouldWaitWithAnEntry(Delivery delivery) {
 		TaskQueue<Delivery> queue = delivery.queue();
-		return this.isOfOneTenant && queue != null && delivery.closedBy() == Obstacle.SCOPE_RATE
-				&& !delivery.hasRestoreAction() && this.range.window().isMetadataHalfFull()
+		return this.isOfOneTenant && queue != null && delivery.waits().closedBy() == Obstacle.SCOPE_RATE
+				&& !delivery.polled().hasRestoreAction() && this.range.window().isMetadataHalfFull()
 				&& !(this.ready.records.isEmpty() && queue.hasSeveralOf(delivery.scope().share()));
 	}
 
@@ -231,8 +236,8 @@ final class RefetchQueue {
 		wakeRestored();
 		Delivery delivery = this.dropped.get(record.offset());
 		// After a truncation the offset holds another record, and the partition restarts.
-		if (delivery == null || delivery.timestamp() != record.timestamp()
-				|| delivery.size() != RangeMemory.sizeOf(record)) {
+		if (delivery == null || delivery.polled().timestamp() != record.timestamp()
+				|| delivery.polled().size() != RangeMemory.sizeOf(record)) {
 			return true;
 		}
 		boolean isWanted = delivery == this.wanted.peek();
@@ -242,9 +247,9 @@ final class RefetchQueue {
 			if (!isWanted && delivery.state() == DeliveryState.QUEUED) {
 				// This mark keeps the record from being dropped again to make way for
 				// other tenants or lanes. A parked record needs its reason to be woken.
-				delivery.noteWait(WaitReason.FETCH, Delivery.NOT_KNOWN);
+				delivery.waits().noteWait(WaitReason.FETCH, Delivery.NOT_KNOWN);
 			}
-			delivery.restore(record);
+			delivery.polled().restore(record);
 			if (this.retryMemory != null) {
 				this.retryMemory.restored(delivery);
 			}
@@ -257,7 +262,7 @@ final class RefetchQueue {
 	}
 
 	private boolean fitsAhead(Delivery delivery, MemoryAllowance allowance) {
-		return this.retryMemory == null && delivery.isQueued() && this.ahead.isBelow(allowance)
+		return this.retryMemory == null && delivery.waits().isQueued() && this.ahead.isBelow(allowance)
 				&& this.range.window().mayFetch(delivery.offset(), this.ahead.records.size() < MIN_RECORDS_PER_FETCH);
 	}
 
@@ -282,9 +287,9 @@ final class RefetchQueue {
 		for (Delivery delivery : gone) {
 			// It cannot be read again, so its early end does not keep its key from being
 			// deferred.
-			delivery.setDeferrable(false);
-			lost += (delivery.isDropped() && delivery.claimWaiting(false) && delivery.settle(DeliveryState.DECIDING))
-					? 1 : 0;
+			delivery.order().setDeferrable(false);
+			lost += (delivery.polled().isDropped() && delivery.claimWaiting(false)
+					&& delivery.settle(DeliveryState.DECIDING)) ? 1 : 0;
 		}
 		gone.forEach(this::remove);
 		return lost;
@@ -308,7 +313,7 @@ final class RefetchQueue {
 
 		void add(Delivery delivery) {
 			this.records.add(delivery);
-			this.bytes += delivery.size();
+			this.bytes += delivery.polled().size();
 		}
 
 		/**
@@ -318,13 +323,13 @@ final class RefetchQueue {
 		boolean isBelow(MemoryAllowance allowance) {
 			while (!this.records.isEmpty()
 					&& !(isQueued(this.records.element()) && this.counts.test(this.records.element()))) {
-				this.bytes -= this.records.remove().size();
+				this.bytes -= this.records.remove().polled().size();
 			}
 			return allowance.allowsMore(RefetchQueue.this.range, this.bytes, this.records.size());
 		}
 
 		private static boolean isQueued(Delivery delivery) {
-			return delivery.isQueued() && delivery.attempt() == null && !delivery.isDropped();
+			return delivery.waits().isQueued() && delivery.attempt() == null && !delivery.polled().isDropped();
 		}
 
 	}

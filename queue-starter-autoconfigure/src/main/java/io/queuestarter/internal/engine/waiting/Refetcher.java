@@ -148,18 +148,18 @@ public final class Refetcher implements RereadClient {
 	 * it has been fetched, it is dropped again whenever it is held up.
 	 */
 	public boolean dropFirst(Delivery delivery) {
-		if (!delivery.isHeldUp()) {
+		if (!delivery.waits().isHeldUp()) {
 			return false;
 		}
 		// The key is cached while the content is still there.
-		delivery.orderKey();
+		delivery.polled().orderKey();
 		delivery.forgetAttempt();
 		this.retriesNanos = ORDERED_RETRIES_NANOS;
 		return drop(delivery, Key.ofFirst(delivery), false);
 	}
 
 	private boolean drop(Delivery delivery, Key queueKey, boolean widensWindow) {
-		if (this.size + QUEUE_COST_IN_RECORDS * this.queues.size() >= this.capacity || !delivery.drop()) {
+		if (this.size + QUEUE_COST_IN_RECORDS * this.queues.size() >= this.capacity || !delivery.polled().drop()) {
 			return false;
 		}
 		open(queueKey).add(delivery);
@@ -253,7 +253,7 @@ public final class Refetcher implements RereadClient {
 
 	private void noteWanted(PartitionRange range) {
 		for (Delivery next = range.refetchRequests().poll(); next != null; next = range.refetchRequests().poll()) {
-			if (next.isDropped() && isCollected(next)) {
+			if (next.polled().isDropped() && isCollected(next)) {
 				this.dueRetries.add(next);
 			}
 			else {
@@ -269,7 +269,8 @@ public final class Refetcher implements RereadClient {
 	 */
 	private static boolean isCollected(Delivery delivery) {
 		Circuit circuit = delivery.lastCircuit();
-		return circuit != null && !circuit.pauseOf(delivery.tenantOrNull()).isPaused() && !delivery.hasRestoreAction();
+		return circuit != null && !circuit.pauseOf(delivery.tenantOrNull()).isPaused()
+				&& !delivery.polled().hasRestoreAction();
 	}
 
 	/**
@@ -286,7 +287,7 @@ public final class Refetcher implements RereadClient {
 		List<Delivery> due = List.copyOf(this.dueRetries);
 		this.dueRetries.clear();
 		for (Delivery retry : due) {
-			if (retry.isDropped() && inPass.contains(keyOf(retry))) {
+			if (retry.polled().isDropped() && inPass.contains(keyOf(retry))) {
 				this.dueRetries.add(retry);
 			}
 			else {
@@ -296,13 +297,13 @@ public final class Refetcher implements RereadClient {
 	}
 
 	private void want(Delivery delivery) {
-		if (delivery.hasRestoreAction() && RetryMemory.isFirst(delivery)
+		if (delivery.polled().hasRestoreAction() && RetryMemory.isFirst(delivery)
 				&& keyOf(delivery).equals(Key.ofFirst(delivery))) {
 			// An action must not wait until retries that hang have freed their share.
 			open(Key.ofFollower(delivery)).add(delivery);
 		}
 		RefetchQueue queue = this.queues.get(keyOf(delivery));
-		if (queue != null && delivery.isDropped()) {
+		if (queue != null && delivery.polled().isDropped()) {
 			queue.want(delivery);
 		}
 		else {

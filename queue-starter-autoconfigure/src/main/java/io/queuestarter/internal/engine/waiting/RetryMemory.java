@@ -47,11 +47,11 @@ final class RetryMemory {
 		if (isFirst(retry)) {
 			forgetFreed();
 			// Calls that never return, or letters that are refused, may keep the share.
-			return this.restoredFirsts.stream().mapToLong(Delivery::size).sum() <= this.bytesForFirsts
-					|| (memory.hasRoomFor(retry.size())
+			return this.restoredFirsts.stream().mapToLong((each) -> each.polled().size()).sum() <= this.bytesForFirsts
+					|| (memory.hasRoomFor(retry.polled().size())
 							&& this.restoredFirsts.stream().noneMatch(RetryMemory::runsSoon));
 		}
-		if (memory.hasRoomFor(retry.size())) {
+		if (memory.hasRoomFor(retry.polled().size())) {
 			return true;
 		}
 		if (this.restored.stream().anyMatch(RetryMemory::runsSoon)) {
@@ -64,9 +64,9 @@ final class RetryMemory {
 
 	/** Whether a record runs or is about to, and has not failed since it was restored. */
 	private static boolean runsSoon(Delivery retry) {
-		return retry.waitedFor(WaitReason.FETCH) && !retry.isDropped()
-				&& (retry.state() == DeliveryState.IN_FLIGHT || (retry.isQueued()
-						&& retry.waitsFor() != WaitReason.PAUSE && !retry.isHeldForTenant()));
+		return retry.waits().waitedFor(WaitReason.FETCH) && !retry.polled().isDropped()
+				&& (retry.state() == DeliveryState.IN_FLIGHT || (retry.waits().isQueued()
+						&& retry.waitsFor() != WaitReason.PAUSE && !retry.waits().isHeldForTenant()));
 	}
 
 	static boolean isFirst(Delivery retry) {

@@ -99,7 +99,7 @@ final class Batch {
 		markKept(passed);
 		for (Attempt attempt : this.call.attempts()) {
 			if (!attempt.notes().isFiltered()) {
-				attempt.delivery().markReachedListener();
+				attempt.delivery().filters().markReachedListener();
 			}
 		}
 	}
@@ -121,7 +121,7 @@ final class Batch {
 	 */
 	void noteSharedFailure(ListenerDecisions decisions) {
 		List<Attempt> reached = attempts().stream()
-			.filter((attempt) -> attempt.delivery().hasReachedListener())
+			.filter((attempt) -> attempt.delivery().filters().hasReachedListener())
 			.toList();
 		if (reached.size() > 1) {
 			reached.forEach(decisions::failedInBatch);
@@ -135,7 +135,7 @@ final class Batch {
 	 */
 	boolean hasFilteredBefore(int index) {
 		List<Attempt> attempts = this.call.attempts();
-		return attempts.get(index).delivery().hasReachedListener()
+		return attempts.get(index).delivery().filters().hasReachedListener()
 				&& attempts.subList(0, index).stream().anyMatch((attempt) -> attempt.notes().isFiltered());
 	}
 

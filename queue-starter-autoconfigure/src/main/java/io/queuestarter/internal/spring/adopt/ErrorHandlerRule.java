@@ -132,7 +132,7 @@ final class ErrorHandlerRule {
 	/** The value of the header {@code kafka_deliveryAttempt}. */
 	int deliveryAttempt(Delivery delivery) {
 		FailedRecord failed = this.records.get(delivery);
-		return 1 + ((failed != null) ? failed.attempts : delivery.history().attempts());
+		return 1 + ((failed != null) ? failed.attempts : delivery.polled().history().attempts());
 	}
 
 	/**
@@ -145,14 +145,14 @@ final class ErrorHandlerRule {
 	Optional<Duration> handle(Attempt attempt, ConsumerRecord<?, ?> record, Exception error, Consumer<?, ?> consumer,
 			ListenerDecisions decisions) {
 		FailedRecord failed = this.records.computeIfAbsent(attempt.delivery(),
-				(delivery) -> new FailedRecord(delivery.history().attempts(),
+				(delivery) -> new FailedRecord(delivery.polled().history().attempts(),
 						new RefetchDelay(this.fetchMaxWaitMillis, this.maxPollRecords)));
 		try {
 			long delay = nextDelay(failed, record, error);
 			if (delay != BackOffExecution.STOP) {
 				long lag = consumer.currentLag(attempt.delivery().range().partition()).orElse(0);
 				return Optional.of(Duration.ofMillis(Math.max(delay,
-						failed.refetch.nextMillis(lag, TimeUnit.NANOSECONDS.toMillis(attempt.openedNanos())))));
+						failed.refetch.nextMillis(lag, TimeUnit.NANOSECONDS.toMillis(attempt.clock().openedNanos())))));
 			}
 			boolean isRecovered = recover(failed, record, error, consumer);
 			if (!isRecovered) {

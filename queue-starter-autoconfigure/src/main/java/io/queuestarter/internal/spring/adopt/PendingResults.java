@@ -112,7 +112,8 @@ final class PendingResults {
 				: this.pending.stream()
 					.filter((attempt) -> (attempt.delivery().range().role().isMerge()
 							|| attempt.delivery().source().equals(later.delivery().source()))
-							&& attempt.openedNanos() - later.openedNanos() < 0 && attempt.delivery().awaitsResult())
+							&& attempt.clock().openedNanos() - later.clock().openedNanos() < 0
+							&& attempt.delivery().waits().awaitsResult())
 					.toList();
 	}
 

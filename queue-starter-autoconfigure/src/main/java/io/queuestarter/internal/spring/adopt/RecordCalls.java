@@ -208,7 +208,7 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 	private static void noteFilterResult(Attempt attempt, boolean hasPassed) {
 		attempt.notes().filtered(!hasPassed);
 		if (hasPassed) {
-			attempt.delivery().markReachedListener();
+			attempt.delivery().filters().markReachedListener();
 		}
 	}
 

@@ -153,7 +153,9 @@ final class WatchedCall {
 
 	/** Whether a record has reached the listener before. */
 	boolean hasPassed(ConsumerRecord<?, ?> record) {
-		return this.attempts.apply(record).stream().anyMatch((attempt) -> attempt.delivery().hasReachedListener());
+		return this.attempts.apply(record)
+			.stream()
+			.anyMatch((attempt) -> attempt.delivery().filters().hasReachedListener());
 	}
 
 	/** See {@link EarlierPasses#overruleDrop}. */

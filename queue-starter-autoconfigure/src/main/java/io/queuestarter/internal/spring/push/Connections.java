@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.ssl.SslBundle;
 
 import io.queuestarter.internal.base.thread.QueueThreads;
-import io.queuestarter.internal.engine.delivery.attempt.AttemptContext;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 
 /**
  * Holds the HTTP client or gRPC channel with which a queue pushes records to a service.
@@ -94,7 +94,7 @@ final class Connections<C> {
 	 * there the request stays open until its answer, or until {@code max-timeout}.
 	 * @param hasDeadline whether the service knows the deadline, and cannot answer later
 	 */
-	void onCancel(CompletableFuture<?> answer, C used, AttemptContext attempt, boolean hasDeadline, Runnable end) {
+	void onCancel(CompletableFuture<?> answer, C used, Attempt attempt, boolean hasDeadline, Runnable end) {
 		Future<?> unused = answer.whenComplete((done, error) -> {
 			if (answer.isCancelled()) {
 				dropIfTimedOut(used, attempt);
@@ -107,7 +107,7 @@ final class Connections<C> {
 		}
 	}
 
-	private void dropIfTimedOut(C used, AttemptContext attempt) {
+	private void dropIfTimedOut(C used, Attempt attempt) {
 		if (attempt.remaining().isZero()) {
 			drop(used);
 		}

@@ -3,7 +3,7 @@ package io.queuestarter.internal.spring.push;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-import io.queuestarter.internal.engine.delivery.attempt.AttemptContext;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 
 /**
  * An HTTP or gRPC service to which a queue pushes its records. <em>Thread-safe.</em>
@@ -30,7 +30,7 @@ interface Endpoint extends AutoCloseable {
 	 * timeout says nothing about the record
 	 */
 	@SuppressWarnings("ArrayRecordComponent") // Never compared
-	record Request(Map<String, String> headers, byte[] body, AttemptContext attempt, Runnable sent) {
+	record Request(Map<String, String> headers, byte[] body, Attempt attempt, Runnable sent) {
 	}
 
 }

@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.internal.engine.delivery.attempt.AttemptContext;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.RequestState;
 import io.queuestarter.push.EndpointException;
 
@@ -26,7 +26,7 @@ final class Exchange {
 
 	private final Endpoint endpoint;
 
-	private final AttemptContext attempt;
+	private final Attempt attempt;
 
 	private final RequestState state;
 
@@ -39,7 +39,7 @@ final class Exchange {
 	 * {@code kafka-retrycount} of gRPC, which counts only the retries that the service
 	 * has caused.
 	 */
-	Exchange(Endpoint endpoint, AttemptContext attempt, Map<String, String> headers, byte[] body) {
+	Exchange(Endpoint endpoint, Attempt attempt, Map<String, String> headers, byte[] body) {
 		RequestState begun = attempt.beginRequest();
 		this.endpoint = endpoint;
 		this.attempt = attempt;

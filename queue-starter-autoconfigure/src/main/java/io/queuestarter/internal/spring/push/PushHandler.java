@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.ssl.SslBundle;
 
 import io.queuestarter.QueueContext;
-import io.queuestarter.internal.engine.delivery.attempt.AttemptContext;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 
 /**
  * The handler of a push queue, which sends each record to an HTTP or gRPC service instead
@@ -62,7 +62,7 @@ public final class PushHandler implements AutoCloseable {
 
 	/** Sends a record. The result completes when the service has processed it. */
 	public CompletionStage<Void> push(ConsumerRecord<byte[], byte[]> record, QueueContext context) {
-		AttemptContext attempt = (AttemptContext) context;
+		Attempt attempt = (Attempt) context;
 		Route chosen = this.laneRoutes.getOrDefault(context.lane(), this.route);
 		Endpoint target = chosen.endpoint();
 		return new Exchange(target, attempt, this.requestHeaders.headersOf(record, attempt, target.protocol()),

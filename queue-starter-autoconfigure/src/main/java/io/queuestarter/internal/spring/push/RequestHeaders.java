@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.StringUtils;
 
 import io.queuestarter.internal.base.setting.PushFormat;
-import io.queuestarter.internal.engine.delivery.attempt.AttemptContext;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 
 /**
  * Builds the headers of the request that pushes a record to an HTTP or gRPC service:
@@ -61,7 +61,7 @@ public record RequestHeaders(PushFormat format, String contentType, List<String>
 	}
 
 	/** Returns a thread-safe map that ignores the case of names. */
-	Map<String, String> headersOf(ConsumerRecord<byte[], byte[]> record, AttemptContext attempt, Protocol protocol) {
+	Map<String, String> headersOf(ConsumerRecord<byte[], byte[]> record, Attempt attempt, Protocol protocol) {
 		Map<String, String> headers = new ConcurrentSkipListMap<>(String.CASE_INSENSITIVE_ORDER);
 		String type = contentTypeOf(record);
 		headers.put(CONTENT_TYPE, type);
@@ -106,7 +106,7 @@ public record RequestHeaders(PushFormat format, String contentType, List<String>
 				: "";
 	}
 
-	private static void addEvent(ConsumerRecord<?, ?> record, AttemptContext attempt, Protocol protocol,
+	private static void addEvent(ConsumerRecord<?, ?> record, Attempt attempt, Protocol protocol,
 			Map<String, String> headers) {
 		headers.put("ce-specversion", "1.0");
 		headers.put("ce-id", attempt.id());
@@ -128,7 +128,7 @@ public record RequestHeaders(PushFormat format, String contentType, List<String>
 	 * the retries that the service has caused count as retries. So a service that skips
 	 * records above some count loses none because it was unreachable.
 	 */
-	private void addOrigin(ConsumerRecord<byte[], byte[]> record, AttemptContext attempt, Protocol protocol,
+	private void addOrigin(ConsumerRecord<byte[], byte[]> record, Attempt attempt, Protocol protocol,
 			Map<String, String> headers) {
 		boolean isGrpc = protocol == Protocol.GRPC;
 		headers.put(TOPIC, record.topic());

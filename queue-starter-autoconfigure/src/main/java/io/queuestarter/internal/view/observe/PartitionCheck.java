@@ -14,9 +14,9 @@ import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.consumer.snapshot.StallReason;
-import io.queuestarter.internal.engine.deferred.DeferralObstacle;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.headers.CopyFormat;
+import io.queuestarter.internal.engine.delivery.range.DeferralObstacle;
 import io.queuestarter.internal.engine.failure.FailureRule;
 import io.queuestarter.internal.engine.queue.Queue;
 

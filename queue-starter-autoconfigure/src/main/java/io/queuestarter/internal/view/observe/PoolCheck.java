@@ -85,7 +85,9 @@ public final class PoolCheck {
 					.of(problem + "Handlers take connections outside of the application's transaction managers. "
 							+ "Put their statements into a @Transactional method, or " + cure);
 			}
-			if (attempts.stream().filter((attempt) -> attempt.hasLeft() && attempt.request() == null).count() > size) {
+			if (attempts.stream()
+				.filter((attempt) -> attempt.cancellation().hasLeft() && attempt.request() == null)
+				.count() > size) {
 				return Optional.of(problem
 						+ "The queue cannot limit the transactions of asynchronous handlers. If they use that pool, "
 						+ cure);
@@ -97,12 +99,13 @@ public final class PoolCheck {
 	/** A call that holds a permit waits only because others have exhausted the pool. */
 	private static boolean waitsWithoutPermit(List<Attempt> attempts) {
 		List<Attempt> running = attempts.stream()
-			.filter((attempt) -> !attempt.holdsPermit() && !attempt.isWaitingForPermit())
+			.filter((attempt) -> !attempt.clock().holdsPermit() && !attempt.clock().isWaitingForPermit())
 			.toList();
 		int samples = Math.min(SAMPLED_CALLS, running.size());
 		return running.size() > 1 && IntStream.range(0, samples)
 			.mapToObj((index) -> running.get(index * running.size() / samples))
-			.anyMatch((attempt) -> FailureClassifier.waitsForConnection(attempt.stack()) && !attempt.holdsPermit());
+			.anyMatch((attempt) -> FailureClassifier.waitsForConnection(attempt.cancellation().stack())
+					&& !attempt.clock().holdsPermit());
 	}
 
 	private static final class Signs {

@@ -55,8 +55,9 @@ public record Standstill(int failed, int outages, int hanging, @Nullable String 
 		return (int) queue.figures()
 			.attempts()
 			.stream()
-			.filter((attempt) -> !attempt.delivery().hasEverFailed() && attempt.elapsedNanos(now) >= MIN_AGE.toNanos()
-					&& attempt.circuit().pauseOfAll().hasNoSuccessSince(attempt.startedNanos()))
+			.filter((attempt) -> !attempt.delivery().hasEverFailed()
+					&& attempt.clock().elapsedNanos(now) >= MIN_AGE.toNanos()
+					&& attempt.circuit().pauseOfAll().hasNoSuccessSince(attempt.clock().startedNanos()))
 			.count();
 	}
 

@@ -50,9 +50,9 @@ final class StuckHandlerCheck {
 	private static String describe(int keys, Attempt oldest) {
 		return ((keys == 1) ? "1 key waits for the call for " : keys + " keys wait for calls, the oldest of them for ")
 				+ oldest.delivery()
-				+ (oldest.hasLeft()
+				+ (oldest.cancellation().hasLeft()
 						? ", whose asynchronous result or acknowledgment is outstanding. Give such work a timeout, and if the handler takes an Acknowledgment, always call acknowledge or nack."
-						: oldest.isInterruptPostponed()
+						: oldest.cancellation().isInterruptPostponed()
 								? ", which has not returned. It is interrupted five minutes after its cancellation. Give such calls a timeout."
 								: ", which ignores its interrupt. Give such calls a timeout.")
 				+ " The action skip for that record frees its key, but the call may then overwrite later records.";

@@ -59,10 +59,11 @@ public final class JournalAttempts implements Predicate<Delivery> {
 	@Override
 	public boolean test(Delivery delivery) {
 		PartitionRanges ranges = delivery.range().ranges();
-		Origin origin = Objects.requireNonNullElseGet(delivery.copiedFrom(), () -> new Origin(delivery.source().topic(),
-				delivery.source().partition(), delivery.offset(), delivery.timestamp(), ranges.topicId()));
+		Origin origin = Objects.requireNonNullElseGet(delivery.polled().copiedFrom(),
+				() -> new Origin(delivery.source().topic(), delivery.source().partition(), delivery.offset(),
+						delivery.polled().timestamp(), ranges.topicId()));
 		Assignment assignment = this.assignments.computeIfAbsent(ranges,
-				(first) -> new Assignment(delivery.admittedNanos()));
+				(first) -> new Assignment(delivery.polled().admittedNanos()));
 		try {
 			assignment.lock.lockInterruptibly();
 		}
@@ -72,7 +73,7 @@ public final class JournalAttempts implements Predicate<Delivery> {
 		}
 		try {
 			// A call that has continued on the former owner has ended only now.
-			return assignment.wasAttempted(origin, delivery.waitedFor(WaitReason.HANDOVER));
+			return assignment.wasAttempted(origin, delivery.waits().waitedFor(WaitReason.HANDOVER));
 		}
 		finally {
 			assignment.lock.unlock();

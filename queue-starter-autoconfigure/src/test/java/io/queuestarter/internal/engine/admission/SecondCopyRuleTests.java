@@ -73,7 +73,7 @@ class SecondCopyRuleTests {
 	private Delivery copyAt(String topic, long offset) {
 		Delivery delivery = mock(Answers.RETURNS_DEEP_STUBS);
 		given(delivery.source()).willReturn(SOURCE);
-		given(delivery.copiedFrom()).willReturn(Origin.at(this.record));
+		given(delivery.polled().copiedFrom()).willReturn(Origin.at(this.record));
 		given(delivery.range().partition()).willReturn(new TopicPartition(topic, 0));
 		given(delivery.offset()).willReturn(offset);
 		given(delivery.state()).willReturn(DeliveryState.QUEUED);

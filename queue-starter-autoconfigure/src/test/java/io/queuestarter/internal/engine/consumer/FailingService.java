@@ -172,7 +172,8 @@ final class FailingService {
 		this.outcomes = outcomes;
 		this.sideTopics.markExisting(TOPIC, PARTITIONS);
 		this.circuits.onChange(() -> this.concurrencyLimit.beginSlowStart(this.clock.nanoTime()));
-		ParkedRecords parkedRecords = new ParkedRecords(this.timer, this.dispatcher, new LaneLimits(this.dispatcher, this.circuits, this.clock), this.clock);
+		ParkedRecords parkedRecords = new ParkedRecords(this.timer, this.dispatcher,
+				new LaneLimits(this.dispatcher, this.circuits, this.clock), this.clock);
 		Routes routes = new Routes(this.sideTopics, "{topic}-dlq");
 		StuckHandlers stuckHandlers = new StuckHandlers(this.dispatcher, Duration.ofSeconds(5), 62, this.clock);
 		this.settler = new Settler(TOPIC,

@@ -148,7 +148,7 @@ class LargeInputTests {
 			LongAdder count = new LongAdder();
 			app.queue(Charges.ID)
 				.records()
-				.forEach((records) -> records.forEach((record) -> count.add(record.isDropped() ? 1 : 0)));
+				.forEach((records) -> records.forEach((record) -> count.add(record.polled().isDropped() ? 1 : 0)));
 			return count.sum();
 		}
 

@@ -186,7 +186,7 @@ final class CopyRig implements CopyProducers, TimeSource {
 	 * Moves a record to the side topic. After the given time, it may run here instead.
 	 */
 	Delivery move(Delivery delivery, int seconds) {
-		delivery.noteWait(WaitReason.MOVE, nanoTime() + TimeUnit.SECONDS.toNanos(seconds));
+		delivery.waits().noteWait(WaitReason.MOVE, nanoTime() + TimeUnit.SECONDS.toNanos(seconds));
 		return publish(delivery, Failure.NONE, SIDE);
 	}
 

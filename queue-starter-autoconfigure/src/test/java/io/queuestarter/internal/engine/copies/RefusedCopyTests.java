@@ -222,7 +222,8 @@ class RefusedCopyTests {
 
 	private void assertDeadLettered(Delivery delivery, DeadLetterReason reason) {
 		assertThat(delivery.state()).isEqualTo(DeliveryState.COPIED);
-		assertThat(delivery.waitedFor(WaitReason.DEAD_LETTER)).as("a merge would count it as failed again").isTrue();
+		assertThat(delivery.waits().waitedFor(WaitReason.DEAD_LETTER)).as("a merge would count it as failed again")
+			.isTrue();
 		assertThat(this.rig.last().topic()).isEqualTo("orders-dlq");
 		assertThat(this.rig.last().value()).hasSize(10);
 		assertThat(this.rig.writer().counts().published(reason)).isOne();

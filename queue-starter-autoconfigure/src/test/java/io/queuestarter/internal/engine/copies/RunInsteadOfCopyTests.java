@@ -63,7 +63,7 @@ class RunInsteadOfCopyTests {
 	@Test
 	void retryDelayCountsAlthoughTheScheduleHasPassed() {
 		Delivery delivery = scheduled(-60);
-		delivery.noteWait(WaitReason.MOVE, this.rig.nanoTime() + 1);
+		delivery.waits().noteWait(WaitReason.MOVE, this.rig.nanoTime() + 1);
 		this.rig.publish(delivery, CopyRig.NACK, CopyRig.SIDE);
 
 		this.rig.failLast(new TimeoutException());
@@ -74,7 +74,7 @@ class RunInsteadOfCopyTests {
 	@Test
 	void recordWithoutATimeToRunHereWaitsForTheTopic() {
 		Delivery delivery = scheduled(-60);
-		delivery.noteWait(WaitReason.MOVE, Delivery.NOT_KNOWN);
+		delivery.waits().noteWait(WaitReason.MOVE, Delivery.NOT_KNOWN);
 		this.rig.publish(delivery, Failure.NONE, CopyRig.SIDE);
 
 		this.rig.failLast(new TimeoutException());

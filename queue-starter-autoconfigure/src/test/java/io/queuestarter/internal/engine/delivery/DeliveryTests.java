@@ -59,7 +59,7 @@ class DeliveryTests {
 		assertThat(delivery.state()).isEqualTo(DeliveryState.QUEUED);
 		assertThat(delivery.record()).isNotNull();
 		assertThat(delivery.attempt()).isNull();
-		assertThat(delivery.size()).isEqualTo(10);
+		assertThat(delivery.polled().size()).isEqualTo(10);
 		assertThat(delivery).hasToString("orders-0@0");
 		assertThat(this.range.outstanding()).isOne();
 		assertThat(this.range.memory().bytes().held()).isEqualTo(10);
@@ -242,17 +242,19 @@ class DeliveryTests {
 		var record = Records.record(Records.partition(0), 0, 10);
 		record.headers().add("trace", new byte[7]).add("empty", null);
 
-		assertThat(this.range.admit(record, RecordContext.DEFAULT, 0).size()).isEqualTo(10 + 120 + 5 + 7 + 120 + 5);
+		assertThat(this.range.admit(record, RecordContext.DEFAULT, 0).polled().size())
+			.isEqualTo(10 + 120 + 5 + 7 + 120 + 5);
 	}
 
 	@Test
 	void lastErrorTellsClassAndPlaceAndNoMessage() {
 		Delivery delivery = admit(0);
-		assertThat(delivery.lastError()).isNull();
+		assertThat(delivery.failures().lastError()).isNull();
 
 		delivery.failedAttempts().add(new IllegalStateException("text that may hold a payload"), 0, 0);
 
-		assertThat(delivery.lastError()).startsWith("java.lang.IllegalStateException at ").doesNotContain("payload");
+		assertThat(delivery.failures().lastError()).startsWith("java.lang.IllegalStateException at ")
+			.doesNotContain("payload");
 	}
 
 	/*
@@ -263,7 +265,7 @@ class DeliveryTests {
 	void recordOfASourceIsAtItsBeginningWhateverItsHeadersSay() {
 		Delivery delivery = this.range.admit(withCounts(), RecordContext.DEFAULT, 0);
 
-		assertThat(delivery.history()).isEqualTo(new HeaderHistory(0, 0));
+		assertThat(delivery.polled().history()).isEqualTo(new HeaderHistory(0, 0));
 		assertThat(start(delivery).attempt()).isOne();
 	}
 
@@ -275,7 +277,7 @@ class DeliveryTests {
 
 		Delivery delivery = own.admit(withCounts(), RecordContext.DEFAULT, 0);
 
-		assertThat(delivery.history()).isEqualTo(new HeaderHistory(7, 0));
+		assertThat(delivery.polled().history()).isEqualTo(new HeaderHistory(7, 0));
 		assertThat(start(delivery).attempt()).isEqualTo(8);
 	}
 
@@ -341,7 +343,7 @@ class DeliveryTests {
 			attempt.expectAsyncResult();
 			attempt.claim();
 			attempt.leave();
-			return attempt.claimSlotIfEnded();
+			return attempt.hold().claimSlotIfEnded();
 		}, () -> {
 		}, DeliveryOrder.of(Ordering.PARTITION), null, null);
 		PartitionRange own = Records.range(dispatcher);

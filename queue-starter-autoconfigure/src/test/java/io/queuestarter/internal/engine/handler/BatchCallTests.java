@@ -50,7 +50,7 @@ class BatchCallTests {
 	void cancelledRecordDoesNotDisturbTheOthers() {
 		BatchCall call = enter(3);
 
-		this.attempts.get(1).cancel();
+		this.attempts.get(1).cancellation().cancel();
 
 		assertThat(Thread.interrupted()).isFalse();
 		call.leave();
@@ -61,9 +61,9 @@ class BatchCallTests {
 		BatchCall call = enter(3);
 		this.attempts.get(0).claim();
 
-		this.attempts.get(1).cancel();
+		this.attempts.get(1).cancellation().cancel();
 		assertThat(Thread.currentThread().isInterrupted()).isFalse();
-		this.attempts.get(2).cancel();
+		this.attempts.get(2).cancellation().cancel();
 
 		assertThat(Thread.currentThread().isInterrupted()).isTrue();
 		call.leave();
@@ -75,7 +75,7 @@ class BatchCallTests {
 		BatchCall call = enter(2);
 		this.attempts.forEach(Attempt::claim);
 
-		this.attempts.get(0).cancel();
+		this.attempts.get(0).cancellation().cancel();
 
 		assertThat(Thread.currentThread().isInterrupted()).isTrue();
 		call.leave();
@@ -86,10 +86,10 @@ class BatchCallTests {
 		BatchCall call = enter(2);
 
 		call.leave();
-		this.attempts.forEach(Attempt::cancel);
+		this.attempts.forEach((each) -> each.cancellation().cancel());
 
 		assertThat(Thread.interrupted()).isFalse();
-		assertThat(this.attempts).allMatch(Attempt::hasLeft);
+		assertThat(this.attempts).allMatch((each) -> each.cancellation().hasLeft());
 	}
 
 	@Test
@@ -99,10 +99,10 @@ class BatchCallTests {
 		call.onCancel(() -> cancelled.add("result"));
 		call.leave();
 
-		this.attempts.get(0).cancel();
+		this.attempts.get(0).cancellation().cancel();
 		assertThat(cancelled).isEmpty();
-		this.attempts.get(1).cancel();
-		this.attempts.get(1).cancel();
+		this.attempts.get(1).cancellation().cancel();
+		this.attempts.get(1).cancellation().cancel();
 
 		assertThat(cancelled).containsExactly("result");
 	}
@@ -111,7 +111,7 @@ class BatchCallTests {
 	void resultOfACancelledCallIsCancelledAtOnce() {
 		List<String> cancelled = new ArrayList<>();
 		BatchCall call = enter(1);
-		this.attempts.get(0).cancel();
+		this.attempts.get(0).cancellation().cancel();
 
 		call.onCancel(() -> cancelled.add("result"));
 

@@ -113,7 +113,7 @@ class HandlerEnvironmentTests {
 
 		assertThat(this.calls).containsExactly("batch");
 		assertThat(this.answers.received()).containsExactly("handled");
-		assertThat(Objects.requireNonNull(delivery.attempt()).hasLeft()).isTrue();
+		assertThat(Objects.requireNonNull(delivery.attempt()).cancellation().hasLeft()).isTrue();
 	}
 
 	@Test

@@ -106,7 +106,7 @@ class PoolGuardTests {
 		awaitCalls(9, 1);
 		this.clock.advance(Duration.ofHours(1));
 		assertThat(waiter.isOverdue(this.clock.nanoTime())).isFalse();
-		assertThat(waiter.isHalfOver(this.clock.nanoTime())).isFalse();
+		assertThat(waiter.clock().isHalfOver(this.clock.nanoTime())).isFalse();
 		this.proceed.release();
 		awaitCalls(9, 0);
 		assertThat(waiter.remaining()).hasSeconds(29);
@@ -172,7 +172,7 @@ class PoolGuardTests {
 		awaitCalls(8, 22);
 		this.proceed.release(3);
 		awaitCalls(7, 20);
-		assertThat(this.calls.subList(20, 30)).filteredOn((call) -> call.attempt.holdsPermit()).hasSize(3);
+		assertThat(this.calls.subList(20, 30)).filteredOn((call) -> call.attempt.clock().holdsPermit()).hasSize(3);
 	}
 
 	@ParameterizedTest
@@ -208,7 +208,7 @@ class PoolGuardTests {
 		awaitCalls(7, 0);
 		Call waiter = start(this.lane, () -> inTransaction(this::hold));
 		awaitCalls(7, 1);
-		waiter.attempt.cancel();
+		waiter.attempt.cancellation().cancel();
 		assertFails(waiter, "database connection");
 		assertAllPermitsAreReturned();
 	}
@@ -217,7 +217,7 @@ class PoolGuardTests {
 	void waitersFailIfStuckHandlersKeepAllPermits() {
 		startHolding(9, laneWith(9));
 		awaitCalls(9, 0);
-		this.calls.forEach((call) -> call.attempt.cancel());
+		this.calls.forEach((call) -> call.attempt.cancellation().cancel());
 		Call waiter = start(this.lane, () -> inTransaction(this::hold));
 		advanceUntilEndOf(waiter);
 		assertFails(waiter, "handlers that have timed out keep their transactions open");
@@ -309,7 +309,7 @@ class PoolGuardTests {
 				.executeWithoutResult((transaction) -> hold()));
 		}
 		QueueApp.eventually()
-			.until(() -> this.calls.stream().filter((call) -> call.attempt.isWaitingForPermit()).count() >= 3);
+			.until(() -> this.calls.stream().filter((call) -> call.attempt.clock().isWaitingForPermit()).count() >= 3);
 	}
 
 	@Test
@@ -427,7 +427,7 @@ class PoolGuardTests {
 
 	private void awaitCalls(int holding, int waiting) {
 		QueueApp.eventually().untilAsserted(() -> {
-			assertThat(this.calls).filteredOn((call) -> call.attempt.isWaitingForPermit()).hasSize(waiting);
+			assertThat(this.calls).filteredOn((call) -> call.attempt.clock().isWaitingForPermit()).hasSize(waiting);
 			assertThat(this.proceed.availablePermits()).isZero();
 			assertThat(this.proceed.getQueueLength()).isEqualTo(holding);
 		});

@@ -264,9 +264,7 @@ class CircuitsTests {
 			throw new IllegalStateException("no breaker");
 		});
 
-		assertThat(circuits.of(record("visa"))).isNotNull()
-			.extracting((circuit) -> start(circuit))
-			.isEqualTo(true);
+		assertThat(circuits.of(record("visa"))).isNotNull().extracting((circuit) -> start(circuit)).isEqualTo(true);
 	}
 
 	@Test

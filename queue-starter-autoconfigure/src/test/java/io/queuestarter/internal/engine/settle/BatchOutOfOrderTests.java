@@ -77,8 +77,10 @@ class BatchOutOfOrderTests {
 				new Routes(new SideTopics(null, (topic) -> true), "{topic}-dlq"), (delivery, failure, destination) -> {
 					throw new OutOfMemoryError("test");
 				}, this.dispatcher, new ConcurrencyLimit(this.dispatcher, false, 0),
-				new ParkedRecords(this.timer, this.dispatcher, new LaneLimits(this.dispatcher, Trust.circuits(), this.clock), this.clock), stuckHandlers,
-				new Outcomes(List.of(), new RecordJournal()), this.clock, (error) -> this.dispatcher.stop());
+				new ParkedRecords(this.timer, this.dispatcher,
+						new LaneLimits(this.dispatcher, Trust.circuits(), this.clock), this.clock),
+				stuckHandlers, new Outcomes(List.of(), new RecordJournal()), this.clock,
+				(error) -> this.dispatcher.stop());
 		Duration timeout = Duration.ofSeconds(30);
 		this.runner = new BatchHandlerRunner(
 				new RecordDecoder(PartDecoder.single("key", new ByteArrayDeserializer()),

@@ -55,7 +55,7 @@ class FailureLogTests {
 
 	@Test
 	void timeoutPointsToAMissingAcknowledgment() {
-		this.lane.start().awaitAcknowledgment();
+		this.lane.start().hold().awaitAcknowledgment();
 
 		this.lane.timeOut();
 

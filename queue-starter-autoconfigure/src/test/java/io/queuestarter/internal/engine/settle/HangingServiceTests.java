@@ -24,7 +24,7 @@ class HangingServiceTests {
 		Delivery delivery = this.lane.submit();
 
 		hangFor(59);
-		assertThat(delivery.lastDecision()).isEqualTo("counted as an outage");
+		assertThat(delivery.failures().lastDecision()).isEqualTo("counted as an outage");
 		assertThat(this.lane.copies).isEmpty();
 
 		hangFor(2);

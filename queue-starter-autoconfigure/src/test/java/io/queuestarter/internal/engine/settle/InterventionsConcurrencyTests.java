@@ -87,7 +87,8 @@ class InterventionsConcurrencyTests {
 				new Routes(new SideTopics(null, (topic) -> true), "{topic}-dlq"),
 				(delivery, failure, destination) -> write(delivery), dispatcher,
 				new ConcurrencyLimit(dispatcher, false, 0),
-				new ParkedRecords(this.timer, dispatcher, new LaneLimits(dispatcher, Trust.circuits(), TimeSource.SYSTEM), TimeSource.SYSTEM),
+				new ParkedRecords(this.timer, dispatcher,
+						new LaneLimits(dispatcher, Trust.circuits(), TimeSource.SYSTEM), TimeSource.SYSTEM),
 				new StuckHandlers(dispatcher, Duration.ofDays(1), 1, TimeSource.SYSTEM),
 				new Outcomes(List.of(), new RecordJournal()), TimeSource.SYSTEM,
 				(error) -> this.fault.set("fatal: " + error));
@@ -155,7 +156,7 @@ class InterventionsConcurrencyTests {
 		}
 		this.running.remove(key, delivery);
 		attempt.leave();
-		return attempt.claimSlotIfEnded();
+		return attempt.hold().claimSlotIfEnded();
 	}
 
 }

@@ -161,7 +161,7 @@ class ListenerDecisionsTests {
 		this.decisions.succeededLater(this.first);
 		this.decisions.failedLater(this.first, ERROR);
 
-		assertThat(this.delivery.awaitsResult()).isTrue();
+		assertThat(this.delivery.waits().awaitsResult()).isTrue();
 	}
 
 	@Test
@@ -176,7 +176,7 @@ class ListenerDecisionsTests {
 
 	@Test
 	void releaseEndsTheWaitForAResult() {
-		this.delivery.markPassedFilters();
+		this.delivery.filters().markPassedFilters();
 		awaitResult(this.first);
 		assertThat(this.lane.takeJournal()).isEmpty();
 

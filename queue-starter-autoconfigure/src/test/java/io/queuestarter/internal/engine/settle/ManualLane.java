@@ -113,7 +113,8 @@ final class ManualLane implements CopyWriter {
 		this.circuits = new Circuits(
 				new OutageSettings("orders", "provider", null, !has(Option.NO_PAUSES), true, false, false, true),
 				CircuitBreakerRegistry.ofDefaults(), null, this.clock);
-		this.parkedRecords = new ParkedRecords(this.timer, this.dispatcher, new LaneLimits(this.dispatcher, this.circuits, this.clock), this.clock);
+		this.parkedRecords = new ParkedRecords(this.timer, this.dispatcher,
+				new LaneLimits(this.dispatcher, this.circuits, this.clock), this.clock);
 		this.stuckHandlers = new StuckHandlers(this.dispatcher, Duration.ofSeconds(5), 1, this.clock);
 		// The detector has its own clock, because it would take each leap for a freeze.
 		this.startCheck = new StartCheck(this.dispatcher, this.circuits, this.parkedRecords, this.stuckHandlers, order,
@@ -200,8 +201,8 @@ final class ManualLane implements CopyWriter {
 	}
 
 	Duration waitOf(Delivery delivery) {
-		assertThat(delivery.waitsUntil()).isNotEqualTo(Delivery.NOT_KNOWN);
-		return Duration.ofNanos(delivery.waitsUntil() - this.clock.nanoTime());
+		assertThat(delivery.waits().waitsUntil()).isNotEqualTo(Delivery.NOT_KNOWN);
+		return Duration.ofNanos(delivery.waits().waitsUntil() - this.clock.nanoTime());
 	}
 
 	/** The circuit of the records without a provider. */
@@ -254,7 +255,7 @@ final class ManualLane implements CopyWriter {
 			return true;
 		}
 		Attempt attempt = delivery.start(this.settler, slot, this.clock, Duration.ofSeconds(30), circuit);
-		attempt.attachScope(new ObservingScope((outcome) -> this.observed.put(attempt, outcome)));
+		attempt.trace().attachScope(new ObservingScope((outcome) -> this.observed.put(attempt, outcome)));
 		// Entered as a batch, so that a cancellation does not interrupt the test.
 		attempt.enterBatch(() -> {
 		}, null);

@@ -86,7 +86,7 @@ class OutagePauseTests {
 		delivery.attempt().failed(new IllegalStateException());
 
 		assertThat(delivery.waitsFor()).isEqualTo(WaitReason.OUTAGE);
-		assertThat(delivery.waitsUntil()).isEqualTo(Delivery.NOT_KNOWN);
+		assertThat(delivery.waits().waitsUntil()).isEqualTo(Delivery.NOT_KNOWN);
 		endPause();
 		assertThat(ManualLane.running(delivery).attempt()).isEqualTo(4);
 	}

@@ -31,7 +31,7 @@ class OutcomesTests {
 			"released, RELEASED, CANCELLED, ATTEMPTED", "timed out, WAITING, TIMED_OUT, ATTEMPTED" })
 	void eachResultIsReportedAndFreesTheSlot(String result, DeliveryState state, AttemptOutcome outcome,
 			RecordEvent.Kind event) {
-		this.attempt.delivery().markPassedFilters();
+		this.attempt.delivery().filters().markPassedFilters();
 
 		switch (result) {
 			case "processed" -> this.attempt.ack();
@@ -59,7 +59,7 @@ class OutcomesTests {
 
 	@Test
 	void filteredRecordThatHasRunBeforeShowsBoth() {
-		this.attempt.delivery().markPassedFilters();
+		this.attempt.delivery().filters().markPassedFilters();
 		this.attempt.filtered();
 		assertThat(this.lane.takeJournal()).containsExactly(RecordEvent.Kind.ATTEMPTED, RecordEvent.Kind.FILTERED);
 
@@ -70,7 +70,7 @@ class OutcomesTests {
 
 	@Test
 	void recordThatAnAdoptedListenersFilterDropsHasNotRun() {
-		this.attempt.delivery().markPassedFilters();
+		this.attempt.delivery().filters().markPassedFilters();
 		this.attempt.notes().filtered(true);
 
 		this.attempt.ack();

@@ -35,7 +35,7 @@ class OverloadedServiceTests {
 		assertThat(this.lane.dispatcher.limit()).isEqualTo(241);
 		this.lane.pass(Duration.ofMillis(1));
 
-		assertThat(atItsLastAttempt.lastDecision()).isEqualTo("not counted: the service is overloaded");
+		assertThat(atItsLastAttempt.failures().lastDecision()).isEqualTo("not counted: the service is overloaded");
 		assertThat(this.lane.copies).isEmpty();
 	}
 

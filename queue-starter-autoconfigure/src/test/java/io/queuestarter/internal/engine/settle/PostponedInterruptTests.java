@@ -48,7 +48,7 @@ class PostponedInterruptTests {
 		this.lane.timeOut();
 		this.lane.pass(Duration.ofMinutes(5).minusNanos(1));
 		assertThat(call.attempt.isCancelled()).isTrue();
-		assertThat(call.attempt.isInterruptPostponed()).isTrue();
+		assertThat(call.attempt.cancellation().isInterruptPostponed()).isTrue();
 		assertThat(call.interrupted).isNotDone();
 		assertThat(call.attempt.delivery().waitsFor()).isEqualTo(WaitReason.CALL);
 
@@ -125,7 +125,7 @@ class PostponedInterruptTests {
 		}
 
 		call.assertInterrupted();
-		assertThat(other.attempt.isInterruptPostponed())
+		assertThat(other.attempt.cancellation().isInterruptPostponed())
 			.isEqualTo(action.endsWith("later") && !action.startsWith("close"));
 	}
 

@@ -104,7 +104,7 @@ class RecordInterventionsTests {
 				delivery.onRelease(delivery::release);
 			}
 			else {
-				delivery.attempt().attachScope(new ManualLane.ObservingScope((outcome) -> delivery.release()));
+				delivery.attempt().trace().attachScope(new ManualLane.ObservingScope((outcome) -> delivery.release()));
 			}
 			this.lane.clock.advance(Duration.ofSeconds(15));
 
@@ -158,7 +158,7 @@ class RecordInterventionsTests {
 	void droppedContentIsFetchedBeforeItIsDeadLettered(DeadLetterReason reason) {
 		Delivery delivery = recordIn(DeliveryState.QUEUED);
 		ConsumerRecord<byte[], byte[]> content = delivery.record();
-		delivery.drop();
+		delivery.polled().drop();
 
 		if (reason == DeadLetterReason.CRASH) {
 			interventions().deadLetterForCrash(delivery, LETTERS, "Has crashed");
@@ -169,7 +169,7 @@ class RecordInterventionsTests {
 
 		assertThat(this.lane.copies).isEmpty();
 		assertThat(delivery.range().refetchRequests()).containsExactly(delivery);
-		delivery.restore(content);
+		delivery.polled().restore(content);
 		assertThat(this.lane.onlyCopy().failure().reason()).isEqualTo(reason);
 	}
 
@@ -221,7 +221,7 @@ class RecordInterventionsTests {
 
 		assertThat(this.lane.onlyCopy().failure().retry())
 			.isEqualTo(new RetryState(0, 1, 0, failedAt, failedAt + dueAfterMillis));
-		assertThat(Duration.ofNanos(delivery.waitsUntil() - this.lane.clock.nanoTime()))
+		assertThat(Duration.ofNanos(delivery.waits().waitsUntil() - this.lane.clock.nanoTime()))
 			.as("until it runs here, if the move fails")
 			.hasSeconds(5);
 	}

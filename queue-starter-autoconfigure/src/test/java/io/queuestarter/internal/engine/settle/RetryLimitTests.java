@@ -89,7 +89,7 @@ class RetryLimitTests {
 
 		assertThat(attempt.attempt()).isOne();
 		assertThat(this.lane.failAndRetry(attempt, busy).attempt()).isEqualTo(2);
-		assertThat(attempt.delivery().lastDecision()).isEqualTo("counted as an outage");
+		assertThat(attempt.delivery().failures().lastDecision()).isEqualTo("counted as an outage");
 	}
 
 	@ParameterizedTest

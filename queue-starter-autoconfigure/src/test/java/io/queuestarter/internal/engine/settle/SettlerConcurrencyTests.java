@@ -80,7 +80,9 @@ class SettlerConcurrencyTests {
 				new Backoff(Duration.ofDays(1), 1, Duration.ofDays(1), 1, () -> 1),
 				new Routes(new SideTopics(null, (topic) -> true), "{topic}-dlq"),
 				(delivery, failure, destination) -> this.parked.incrementAndGet(), dispatcher,
-				new ConcurrencyLimit(dispatcher, false, 0), new ParkedRecords(this.timer, dispatcher, new LaneLimits(dispatcher, Trust.circuits(), this.clock), this.clock),
+				new ConcurrencyLimit(dispatcher, false, 0),
+				new ParkedRecords(this.timer, dispatcher, new LaneLimits(dispatcher, Trust.circuits(), this.clock),
+						this.clock),
 				new StuckHandlers(dispatcher, Duration.ofDays(1), 1, this.clock), this.outcomes, this.clock,
 				(error) -> {
 				});
@@ -145,7 +147,7 @@ class SettlerConcurrencyTests {
 		attempt.enter();
 		this.attempts.add(attempt);
 		attempt.leave();
-		return attempt.claimSlotIfEnded();
+		return attempt.hold().claimSlotIfEnded();
 	}
 
 }

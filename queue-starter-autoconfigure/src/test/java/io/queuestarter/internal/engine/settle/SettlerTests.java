@@ -135,7 +135,7 @@ class SettlerTests {
 
 		Delivery delivery = dispatch();
 		assertThat(delivery.state()).isEqualTo(DeliveryState.WAITING);
-		assertThat(delivery.lastError()).contains("IllegalStateException at ");
+		assertThat(delivery.failures().lastError()).contains("IllegalStateException at ");
 		assertThat(this.timer.delaysNanos()).containsExactly(Duration.ofMillis(100).toNanos());
 		passTime(Duration.ofMillis(99));
 		assertThat(this.attempts).hasSize(1);
@@ -455,7 +455,7 @@ class SettlerTests {
 
 		assertThat(seen).containsExactly(true, true, 1);
 		assertThat(delivery.state()).isEqualTo(DeliveryState.WAITING);
-		assertThat(delivery.lastError()).contains("TimeoutException at org.assertj.");
+		assertThat(delivery.failures().lastError()).contains("TimeoutException at org.assertj.");
 		assertThat(this.outcomes.timedOutCount()).isOne();
 		assertThat(this.outcomes.lateCount()).isOne();
 		assertThat(this.outcomes.acknowledgedCount()).isZero();
@@ -472,13 +472,13 @@ class SettlerTests {
 		this.settler.runPeriodicChecks();
 
 		assertThat(this.attempts).singleElement().matches(Attempt::isCancelled);
-		assertThat(delivery.lastError()).as("without the stack of the timer").endsWith("TimeoutException");
+		assertThat(delivery.failures().lastError()).as("without the stack of the timer").endsWith("TimeoutException");
 	}
 
 	@Test
 	void slotThatABatchHasNotUsedIsFreed() {
 		this.handler = Attempt::expectAsyncResult;
-		int slot = dispatch().attempt().slot();
+		int slot = dispatch().attempt().hold().slot();
 
 		this.settler.slotUnused(slot);
 
@@ -802,7 +802,7 @@ class SettlerTests {
 		Delivery delivery = dispatch();
 
 		assertThat(delivery.state()).isEqualTo(DeliveryState.WAITING);
-		assertThat(delivery.lastError()).contains("StackOverflowError at ");
+		assertThat(delivery.failures().lastError()).contains("StackOverflowError at ");
 		assertThat(this.outOfMemory.get()).isNull();
 	}
 
@@ -865,7 +865,7 @@ class SettlerTests {
 					new IllegalStateException(new QueueBusyException(Duration.ofSeconds(7), null)));
 		};
 
-		assertThat(dispatch().lastDecision()).isEqualTo("not counted: the service is busy");
+		assertThat(dispatch().failures().lastDecision()).isEqualTo("not counted: the service is busy");
 		assertThat(this.timer.delaysNanos()).containsExactly(Duration.ofSeconds(7).toNanos());
 	}
 
@@ -1015,7 +1015,8 @@ class SettlerTests {
 		SideTopics sideTopics = new SideTopics("{topic}-side", "orders"::equals);
 		sideTopics.markExisting("orders", 1);
 		Routes routes = new Routes(sideTopics, (deadLetters != null) ? "{topic}-dlq" : null);
-		this.parkedRecords = new ParkedRecords(this.timer, this.dispatcher, new LaneLimits(this.dispatcher, this.circuits, this.clock), this.clock);
+		this.parkedRecords = new ParkedRecords(this.timer, this.dispatcher,
+				new LaneLimits(this.dispatcher, this.circuits, this.clock), this.clock);
 		this.routes = routes;
 		return new Settler("orders", new FailureRule(3, Duration.ofHours(1), this.exceptions, Holding.OFF), backoff,
 				routes, (deadLetters != null) ? deadLetters : (delivery, failure, destination) -> {

@@ -63,7 +63,7 @@ class StuckHandlersTests {
 		this.lane.pass(Duration.ofSeconds(10));
 		assertThat(attempt.delivery().waitsFor()).isEqualTo(WaitReason.CALL);
 		attempt.leaveBatch();
-		this.lane.dispatcher.release(attempt.slot());
+		this.lane.dispatcher.release(attempt.hold().slot());
 
 		assertThat(ManualLane.running(attempt.delivery()).attempt()).isEqualTo(2);
 	}
@@ -72,12 +72,12 @@ class StuckHandlersTests {
 	@Test
 	void sendThatFailsAfterTheTimeoutEndsTheWaitForAnAcknowledgment() {
 		Attempt attempt = this.lane.start("key", "a");
-		attempt.setMaxTimeout(Duration.ofHours(1));
+		attempt.clock().setMaxTimeout(Duration.ofHours(1));
 		CompletableFuture<String> send = new CompletableFuture<>();
 		attempt.sends().enter();
 		CallSends.track("A send", () -> send).thenRun(attempt::acknowledge);
 		attempt.sends().leave();
-		attempt.awaitAcknowledgment();
+		attempt.hold().awaitAcknowledgment();
 		attempt.sends().then(List.of(attempt), () -> {
 		});
 		attempt.leaveBatch();

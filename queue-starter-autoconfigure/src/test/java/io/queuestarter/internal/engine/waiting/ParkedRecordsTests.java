@@ -53,7 +53,8 @@ class ParkedRecordsTests {
 
 	};
 
-	private final ParkedRecords parkedRecords = new ParkedRecords(this.timer, this.dispatcher, new LaneLimits(this.dispatcher, Trust.circuits(), TimeSource.SYSTEM), TimeSource.SYSTEM);
+	private final ParkedRecords parkedRecords = new ParkedRecords(this.timer, this.dispatcher,
+			new LaneLimits(this.dispatcher, Trust.circuits(), TimeSource.SYSTEM), TimeSource.SYSTEM);
 
 	@AfterEach
 	void endTimer() {

@@ -56,7 +56,7 @@ class InboxDeliveryTests {
 		for (AttemptOutcome outcome : EnumSet.complementOf(EnumSet.of(AttemptOutcome.ACKED))) {
 			this.calls.deliver("a", (attempt) -> {
 				this.database.book(outcome.name());
-				attempt.concluded(outcome, null);
+				attempt.trace().concluded(outcome, null);
 			});
 		}
 		book("a");

@@ -38,7 +38,6 @@ import org.springframework.transaction.support.TransactionTemplate;
 import io.queuestarter.QueueListener;
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.engine.delivery.WaitReason;
-import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
 import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.testkit.Broker;
@@ -162,7 +161,8 @@ class PoolBacklogTests {
 
 	private static void awaitAllSlots(QueueApp app) {
 		LaneEngine lane = app.queue("a").engines().get(0);
-		QueueApp.eventually().until(() -> lane.attempts().stream().filter(Attempt::isWaitingForPermit).count() == 243);
+		QueueApp.eventually()
+			.until(() -> lane.attempts().stream().filter((each) -> each.clock().isWaitingForPermit()).count() == 243);
 	}
 
 	private static void awaitConnections(QueueApp app, int active) {

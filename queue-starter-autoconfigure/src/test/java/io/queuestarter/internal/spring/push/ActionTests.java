@@ -15,7 +15,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-import io.queuestarter.internal.engine.delivery.attempt.AttemptContext;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.spring.push.Answer.Verdict;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -110,7 +110,7 @@ class ActionTests {
 	}
 
 	private static Answer send(Endpoint endpoint) throws Exception {
-		AttemptContext attempt = mock();
+		Attempt attempt = mock();
 		given(attempt.remaining()).willReturn(TIMEOUT);
 		Map<String, String> headers = Map.of(RequestHeaders.GROUP, "billing", RequestHeaders.TOPIC, "trips");
 		return endpoint.send(new Endpoint.Request(headers, new byte[1], attempt, () -> {

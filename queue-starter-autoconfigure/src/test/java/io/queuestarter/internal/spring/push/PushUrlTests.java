@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.base.log.Text;
-import io.queuestarter.internal.engine.delivery.attempt.AttemptContext;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -66,7 +66,7 @@ class PushUrlTests {
 
 	@Test
 	void answerHasNoPathEvenIfItsBodyQuotesIt() throws Exception {
-		AttemptContext attempt = mock();
+		Attempt attempt = mock();
 		given(attempt.remaining()).willReturn(Duration.ofMinutes(1));
 		try (HttpService service = new HttpService().answering((exchange) -> {
 			byte[] body = ("Cannot POST " + exchange.getRequestURI()).getBytes(StandardCharsets.UTF_8);
@@ -94,7 +94,7 @@ class PushUrlTests {
 	@Test
 	@Variant(of = "ProxyJarTests#twoInstancesFollowTheirFile")
 	void grpcReachesTheAddressOfAHostWithAnUnderscore() throws Exception {
-		AttemptContext attempt = mock();
+		Attempt attempt = mock();
 		given(attempt.remaining()).willReturn(Duration.ofMinutes(1));
 		// This JVM cannot be told what billing_api stands for.
 		try (GrpcService service = new GrpcService();

@@ -132,7 +132,7 @@ final class EngineArm implements Arm {
 			finally {
 				attempt.leave();
 			}
-			return attempt.claimSlotIfEnded();
+			return attempt.hold().claimSlotIfEnded();
 		}
 
 		@Override

@@ -68,7 +68,8 @@ final class Stages {
 		FailureRule rule = new FailureRule(Handlers.ATTEMPTS, Duration.ofHours(1),
 				new ExceptionTypes(List.of(), List.of()), Holding.OFF);
 		Backoff backoff = new Backoff(Duration.ofMillis(100), 2, Duration.ofMinutes(5), 1, () -> 0.5);
-		ParkedRecords parkedRecords = new ParkedRecords(timer, this.dispatcher, new LaneLimits(this.dispatcher, this.circuits, TimeSource.SYSTEM), TimeSource.SYSTEM);
+		ParkedRecords parkedRecords = new ParkedRecords(timer, this.dispatcher,
+				new LaneLimits(this.dispatcher, this.circuits, TimeSource.SYSTEM), TimeSource.SYSTEM);
 		StuckHandlers stuckHandlers = new StuckHandlers(this.dispatcher, Duration.ofSeconds(5), 1, TimeSource.SYSTEM);
 		this.startCheck = new StartCheck(this.dispatcher, this.circuits, parkedRecords, stuckHandlers, null,
 				new FreezeDetector(TimeSource.SYSTEM), null, null, null);

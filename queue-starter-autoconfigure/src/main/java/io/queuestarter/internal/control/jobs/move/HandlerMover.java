@@ -303,7 +303,8 @@ public final class HandlerMover implements Mover {
 		@Nullable MoveResult result() {
 			return switch (this.delivery.state()) {
 				case SETTLED -> MoveResult.PROCESSED;
-				case COPIED -> this.delivery.waitedFor(WaitReason.MOVE) ? MoveResult.DONE : MoveResult.FAILED_AGAIN;
+				case COPIED ->
+					this.delivery.waits().waitedFor(WaitReason.MOVE) ? MoveResult.DONE : MoveResult.FAILED_AGAIN;
 				case RELEASED -> (this.delivery.isBegun() || this.delivery.mayHaveCopy()) ? MoveResult.RELEASED
 						: MoveResult.NOT_BEGUN;
 				default -> null;

@@ -140,7 +140,7 @@ public final class OwnerCheck {
 			ofSource.stream()
 				.filter((turn) -> !left.contains(turn.delivery()))
 				.forEach((turn) -> turn.holder().clear(turn.delivery()));
-			this.turns.removeIf((turn) -> turn.delivery().isTurnChecked());
+			this.turns.removeIf((turn) -> turn.delivery().order().isTurnChecked());
 		});
 		return superseded;
 	}

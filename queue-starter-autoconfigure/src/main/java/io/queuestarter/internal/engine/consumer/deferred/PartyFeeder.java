@@ -27,7 +27,8 @@ public final class PartyFeeder implements PollStep {
 			return;
 		}
 		for (RangeReader reader : this.intake.flowControl().busy()) {
-			if (reader.range().backlogs() instanceof DeferredParties parties && !parties.isEmpty()) {
+			DeferredParties parties = this.intake.strategies().partiesOf(reader.id());
+			if (parties != null && !parties.isEmpty()) {
 				OwnedPartition partition = this.intake.requirePartition(reader.id());
 				parties.dispatch(() -> this.intake.admitsAgain(partition),
 						(record, take) -> this.intake.admitAgain(partition, record, take), nowNanos);

@@ -65,8 +65,9 @@ public final class Sweeps implements RereadClient {
 	private void divideMemory(List<PartitionRange> ranges) {
 		int count = ranges.stream().mapToInt((range) -> range.backlogs().size()).sum();
 		for (PartitionRange range : ranges) {
-			if (range.backlogs() instanceof BacklogTable<?> table) {
-				this.hasParties = table instanceof DeferredParties;
+			BacklogTable<?> table = this.intake.strategies().tableOf(range.partition());
+			if (table != null) {
+				this.hasParties = !table.defersKeys();
 				table.setBytes(Math.min(this.intake.bytesToReadAgain() / count * table.size(),
 						range.memory().bytes().limit() / 4));
 			}
@@ -76,13 +77,14 @@ public final class Sweeps implements RereadClient {
 	@Override
 	public @Nullable Pass nextPass(TopicPartition id) {
 		OwnedPartition partition = this.intake.partition(id);
-		return (partition != null && this.intake.admitsAgain(partition)
-				&& partition.ranges().backlogs() instanceof BacklogTable<?> table) ? nextSweep(partition, table) : null;
+		BacklogTable<?> table = this.intake.strategies().tableOf(id);
+		return (partition != null && this.intake.admitsAgain(partition) && table != null) ? nextSweep(partition, table)
+				: null;
 	}
 
 	private <B extends BacklogInLog> @Nullable Pass nextSweep(OwnedPartition partition, BacklogTable<B> table) {
-		if (table instanceof DeferredParties parties
-				&& parties.nextRequest() instanceof DeferredParties.Request request) {
+		DeferredParties parties = this.intake.strategies().partiesOf(partition.id());
+		if (parties != null && parties.nextRequest() instanceof DeferredParties.Request request) {
 			return new RequestedRecord(this.intake, partition, parties, request);
 		}
 		B chosen = table.nextToRead();

@@ -182,9 +182,9 @@ final class BacklogTracker {
 	 */
 	static @Nullable Instant withParked(OwnedPartition partition, @Nullable Instant since) {
 		Delivery head = partition.reader().ledger().head();
-		boolean isParked = head != null && head.waitsFor() == WaitReason.OUTAGE && head.timestamp() > 0
+		boolean isParked = head != null && head.waitsFor() == WaitReason.OUTAGE && head.polled().timestamp() > 0
 				&& partition.reader().usesQueueBuffer();
-		return (head != null && isParked) ? Instant.ofEpochMilli(head.timestamp()) : since;
+		return (head != null && isParked) ? Instant.ofEpochMilli(head.polled().timestamp()) : since;
 	}
 
 	Backlog view() {
@@ -211,7 +211,7 @@ final class BacklogTracker {
 			Delivery queued = reader.range().queues().first();
 			ConsumerRecord<byte[], byte[]> pending = reader.nextPending();
 			if (queued != null) {
-				return of(queued.offset(), queued.timestamp(), queued.size());
+				return of(queued.offset(), queued.polled().timestamp(), queued.polled().size());
 			}
 			return (pending != null)
 					? of(pending.offset(), pending.timestamp(),

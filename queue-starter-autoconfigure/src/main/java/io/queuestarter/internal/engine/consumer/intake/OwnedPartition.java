@@ -156,7 +156,7 @@ public final class OwnedPartition {
 	/** Whether the content of an unsettled record may be only in the log. */
 	public boolean hasDropped() {
 		AtomicBoolean found = new AtomicBoolean(!this.ranges.backlogs().isEmpty());
-		this.ranges.forEachOutstanding((delivery) -> found.compareAndSet(false, delivery.isDropped()));
+		this.ranges.forEachOutstanding((delivery) -> found.compareAndSet(false, delivery.polled().isDropped()));
 		return found.get();
 	}
 

@@ -145,7 +145,7 @@ final class Drain {
 	List<Delivery> calls() {
 		List<Delivery> calls = new ArrayList<>();
 		this.partitions.forEach((partition) -> partition.ranges().forEachOutstanding((delivery) -> {
-			if (!delivery.awaitsResultAlone() && !delivery.isEnded()) {
+			if (!delivery.waits().awaitsResultAlone() && !delivery.isEnded()) {
 				calls.add(delivery);
 			}
 		}));
@@ -162,7 +162,7 @@ final class Drain {
 		int running = 0;
 		for (OwnedPartition partition : this.partitions) {
 			partition.ranges().forEachOutstanding((delivery) -> {
-				if (!awaitsResults || !delivery.awaitsResult()) {
+				if (!awaitsResults || !delivery.waits().awaitsResult()) {
 					delivery.releaseIfIdle();
 				}
 			});

@@ -121,7 +121,7 @@ public final class LateCalls {
 	}
 
 	private long nanosToWaitFor(Attempt call) {
-		return Math.min(call.nanosLeft(this.time.nanoTime()), 0) + patienceNanos();
+		return Math.min(call.clock().nanosLeft(this.time.nanoTime()), 0) + patienceNanos();
 	}
 
 	private long patienceNanos() {

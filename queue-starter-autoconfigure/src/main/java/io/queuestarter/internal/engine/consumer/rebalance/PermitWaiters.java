@@ -51,8 +51,8 @@ final class PermitWaiters {
 			return 0;
 		}
 		long[] ages = open.stream()
-			.filter(Attempt::holdsPermit)
-			.flatMap((attempt) -> Stream.ofNullable(attempt.firstPermitNanos()))
+			.filter((each) -> each.clock().holdsPermit())
+			.flatMap((attempt) -> Stream.ofNullable(attempt.clock().firstPermitNanos()))
 			.mapToLong((since) -> nowNanos - since)
 			.sorted()
 			.toArray();
@@ -69,7 +69,7 @@ final class PermitWaiters {
 	}
 
 	private static boolean waitsForFirstPermit(Attempt attempt) {
-		return attempt.isWaitingForPermit() && attempt.firstPermitNanos() == null;
+		return attempt.clock().isWaitingForPermit() && attempt.clock().firstPermitNanos() == null;
 	}
 
 }

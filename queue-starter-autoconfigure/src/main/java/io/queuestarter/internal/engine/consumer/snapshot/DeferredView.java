@@ -2,11 +2,8 @@ package io.queuestarter.internal.engine.consumer.snapshot;
 
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.internal.engine.deferred.DeferralObstacle;
-import io.queuestarter.internal.engine.deferred.DeferredBacklog;
-import io.queuestarter.internal.engine.deferred.DeferredKeys;
-import io.queuestarter.internal.engine.deferred.DeferredParties;
 import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
+import io.queuestarter.internal.engine.delivery.range.DeferralObstacle;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 
 /**
@@ -26,16 +23,11 @@ public record DeferredView(int keys, long recordsInLog, long from, @Nullable Def
 	public static final DeferredView NONE = new DeferredView(0, 0, Long.MAX_VALUE, null);
 
 	static DeferredView of(PartitionRange range) {
-		DeferredKeys keys = DeferredKeys.of(range);
-		if (keys != null) {
-			return new DeferredView(keys.size(), keys.all().stream().mapToLong(DeferredBacklog::recordsInLog).sum(),
-					keys.from(), keys.obstacles().current());
-		}
 		BacklogStrategy backlogs = range.backlogs();
-		boolean isRefused = backlogs instanceof DeferredParties parties && parties.hasRefused();
-		return (backlogs.isEmpty() && !isRefused) ? NONE
-				: new DeferredView(0, backlogs.all().stream().mapToLong(BacklogStrategy.Backlog::shownInLog).sum(),
-						backlogs.from(), isRefused ? DeferralObstacle.TOO_MANY_PARTIES : null);
+		return (backlogs.isEmpty() && backlogs.refusal() == null) ? NONE
+				: new DeferredView(backlogs.defersKeys() ? backlogs.size() : 0,
+						backlogs.all().stream().mapToLong(BacklogStrategy.Backlog::shownInLog).sum(), backlogs.from(),
+						backlogs.refusal());
 	}
 
 	public boolean hasBacklogs() {

@@ -93,7 +93,7 @@ public final class KeyWatch {
 		Map<LaneKey, Backlog> backlogs = new LinkedHashMap<>();
 		for (OpenRecords partition : partitions) {
 			partition.forEach((delivery) -> {
-				Object key = isDue(delivery) ? delivery.orderKey() : null;
+				Object key = isDue(delivery) ? delivery.polled().orderKey() : null;
 				if (key != null) {
 					backlogs
 						.computeIfAbsent(new LaneKey(delivery.context().index(), key),
@@ -106,8 +106,8 @@ public final class KeyWatch {
 	}
 
 	private static boolean isDue(Delivery delivery) {
-		return delivery.context().isServed() && !delivery.isEnded() && !delivery.awaitsSchedule()
-				&& !(delivery.state() == DeliveryState.COPYING && delivery.waitedFor(WaitReason.MOVE));
+		return delivery.context().isServed() && !delivery.isEnded() && !delivery.waits().awaitsSchedule()
+				&& !(delivery.state() == DeliveryState.COPYING && delivery.waits().waitedFor(WaitReason.MOVE));
 	}
 
 	@GuardedBy("this")
@@ -127,7 +127,7 @@ public final class KeyWatch {
 		List<Backlog> backlogs = known.stream().filter((backlog) -> backlog.waits(now)).toList();
 		List<KeyView> listed = KeyFigures
 			.select(backlogs, (each) -> each.failingFor(now), Backlog::size,
-					(each) -> Instant.ofEpochMilli(each.first.timestamp()))
+					(each) -> Instant.ofEpochMilli(each.first.polled().timestamp()))
 			.stream()
 			.flatMap(describe)
 			.toList();
@@ -205,8 +205,8 @@ public final class KeyWatch {
 				this.first = delivery;
 			}
 			this.hasFailed = (this.first.hasFailed() || inheritedFailureNanos() != null)
-					&& !this.first.waitedFor(WaitReason.RETRY_AFTER);
-			if (delivery.copiedFrom() == null) {
+					&& !this.first.waits().waitedFor(WaitReason.RETRY_AFTER);
+			if (delivery.polled().copiedFrom() == null) {
 				this.firstOffset = (this.firstOffset < 0) ? delivery.offset()
 						: Math.min(this.firstOffset, delivery.offset());
 				this.lastOffset = Math.max(this.lastOffset, delivery.offset());
@@ -222,9 +222,9 @@ public final class KeyWatch {
 			if (one.isBegun() != other.isBegun()) {
 				return one.isBegun();
 			}
-			boolean isOriginal = one.copiedFrom() == null;
-			return (isOriginal != (other.copiedFrom() == null)) ? isOriginal
-					: one.sourceOffset() < other.sourceOffset();
+			boolean isOriginal = one.polled().copiedFrom() == null;
+			return (isOriginal != (other.polled().copiedFrom() == null)) ? isOriginal
+					: one.polled().sourceOffset() < other.polled().sourceOffset();
 		}
 
 		long size() {
@@ -236,12 +236,12 @@ public final class KeyWatch {
 				return null;
 			}
 			Long since = inheritedFailureNanos();
-			return (since != null) ? Duration.ofNanos(now - since) : this.first.failingFor(now);
+			return (since != null) ? Duration.ofNanos(now - since) : this.first.failures().failingFor(now);
 		}
 
 		/** A key that keeps changing fails until one of its records succeeds. */
 		private @Nullable Long inheritedFailureNanos() {
-			Predecessors earlier = this.first.predecessors();
+			Predecessors earlier = this.first.order().predecessors();
 			return (earlier != null) ? earlier.failingSinceNanos() : null;
 		}
 
@@ -251,7 +251,7 @@ public final class KeyWatch {
 		}
 
 		boolean isOld(long now) {
-			return now - this.first.admittedNanos() >= MIN_WAIT_NANOS;
+			return now - this.first.polled().admittedNanos() >= MIN_WAIT_NANOS;
 		}
 
 		KeyPlace place() {
@@ -298,7 +298,7 @@ public final class KeyWatch {
 
 		private int originalsUpTo(long offset) {
 			return (int) this.records.stream()
-				.filter((delivery) -> delivery.copiedFrom() == null && delivery.offset() <= offset)
+				.filter((delivery) -> delivery.polled().copiedFrom() == null && delivery.offset() <= offset)
 				.count();
 		}
 

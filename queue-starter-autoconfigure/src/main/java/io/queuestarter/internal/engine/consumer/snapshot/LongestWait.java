@@ -54,7 +54,8 @@ public final class LongestWait {
 		Map<Object, Delivery> newestOfBacklog = new HashMap<>();
 		partition.forEach((delivery) -> {
 			// Asking for the reason takes a lock.
-			if ((delivery.sourceTimestamp() < this.oldest || delivery.predecessors() != null) && waits(delivery)) {
+			if ((delivery.polled().sourceTimestamp() < this.oldest || delivery.order().predecessors() != null)
+					&& waits(delivery)) {
 				add(dueTime(delivery));
 			}
 			if (delivery.isInBacklog()) {
@@ -103,27 +104,28 @@ public final class LongestWait {
 
 	private static Object backlogOf(Delivery delivery) {
 		BacklogStrategy.Backlog party = delivery.range().backlogs().partyOf(delivery);
-		return (party != null) ? party.digest() : Objects.requireNonNullElse(delivery.orderKey(), "");
+		return (party != null) ? party.digest() : Objects.requireNonNullElse(delivery.polled().orderKey(), "");
 	}
 
 	private long dueTime(Delivery delivery) {
 		long due = firstDueTime(delivery);
-		Predecessors superseded = delivery.predecessors();
+		Predecessors superseded = delivery.order().predecessors();
 		// Otherwise a key that keeps changing would never seem to wait.
 		due = (superseded != null) ? Math.min(due, millisOf(superseded.sinceNanos())) : due;
-		long ready = delivery.readyNanos();
-		return (ready != delivery.admittedNanos()) ? Math.max(due, millisOf(ready)) : due;
+		long ready = delivery.waits().readyNanos();
+		return (ready != delivery.polled().admittedNanos()) ? Math.max(due, millisOf(ready)) : due;
 	}
 
 	private long firstDueTime(Delivery delivery) {
 		ConsumerRecord<byte[], byte[]> record = delivery.record();
-		if (record == null && (delivery.hadSchedule() || delivery.isEnded())) {
+		if (record == null && (delivery.polled().hadSchedule() || delivery.isEnded())) {
 			// Its due time has left the memory with its headers.
-			return millisOf(delivery.readyNanos());
+			return millisOf(delivery.waits().readyNanos());
 		}
-		long sent = (delivery.history().merges() > 0) ? delivery.timestamp() : delivery.sourceTimestamp();
+		long sent = (delivery.polled().history().merges() > 0) ? delivery.polled().timestamp()
+				: delivery.polled().sourceTimestamp();
 		// A timestamp may be missing, or come from a clock that is ahead.
-		long polled = millisOf(delivery.admittedNanos());
+		long polled = millisOf(delivery.polled().admittedNanos());
 		return dueTime((sent > 0) ? Math.min(sent, polled) : polled, record);
 	}
 

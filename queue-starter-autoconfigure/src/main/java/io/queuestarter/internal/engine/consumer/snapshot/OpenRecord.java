@@ -14,7 +14,6 @@ import org.apache.kafka.common.record.TimestampType;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.TimeSource;
-import io.queuestarter.internal.engine.deferred.DeferredKeys;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.ErrorMessage;
@@ -71,23 +70,27 @@ public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Dur
 
 	/** Describes a record; null if it was just settled. */
 	static @Nullable OpenRecord of(Delivery delivery, TimeSource time) {
-		ConsumerRecord<byte[], byte[]> record = delivery.isDropped() ? withoutContent(delivery) : delivery.record();
+		ConsumerRecord<byte[], byte[]> record = delivery.polled().isDropped() ? withoutContent(delivery)
+				: delivery.record();
 		if (record == null) {
 			return null;
 		}
 		Attempt attempt = delivery.attempt();
 		long nowNanos = time.nanoTime();
-		long end = delivery.parkedUntil();
-		Instant next = (end != Delivery.NOT_KNOWN)
-				? time.now().plusNanos(end - nowNanos) : null;
-		return new OpenRecord(record, delivery.context().lane(), millis(nowNanos - delivery.admittedNanos()),
-				(delivery.isParked() ? DeliveryState.WAITING : delivery.state()).reportedName(), waitOf(delivery),
-				(attempt != null && !attempt.hasLeft()) ? millis(attempt.elapsedNanos(nowNanos)) : null,
-				delivery.attempts(), delivery.lastError(), delivery.lastDecision(), next,
-				(attempt != null) ? () -> attempt.stack().stream().map(StackTraceElement::toString).toList() : List::of,
-				delivery.lastMessage(), isFollower(delivery),
-				delivery.isInBacklog() && delivery.range().backlogs() instanceof DeferredKeys,
-				waitsWithTenant(delivery), isInHealthyCall(delivery, record));
+		long end = delivery.waits().parkedUntil();
+		Instant next = (end != Delivery.NOT_KNOWN) ? time.now().plusNanos(end - nowNanos) : null;
+		return new OpenRecord(record, delivery.context().lane(), millis(nowNanos - delivery.polled().admittedNanos()),
+				(delivery.waits().isParked() ? DeliveryState.WAITING : delivery.state()).reportedName(),
+				waitOf(delivery),
+				(attempt != null && !attempt.cancellation().hasLeft()) ? millis(attempt.clock().elapsedNanos(nowNanos))
+						: null,
+				delivery.attempts(), delivery.failures().lastError(), delivery.failures().lastDecision(), next,
+				(attempt != null)
+						? () -> attempt.cancellation().stack().stream().map(StackTraceElement::toString).toList()
+						: List::of,
+				delivery.failures().lastMessage(), isFollower(delivery),
+				delivery.isInBacklog() && delivery.range().backlogs().defersKeys(), waitsWithTenant(delivery),
+				isInHealthyCall(delivery, record));
 	}
 
 	/**
@@ -97,11 +100,12 @@ public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Dur
 	 */
 	private static boolean isInHealthyCall(Delivery delivery, ConsumerRecord<byte[], byte[]> record) {
 		Attempt attempt = delivery.attempt();
-		boolean runs = delivery.isParkedFor(WaitReason.HANDOVER) || (attempt != null && attempt.remaining().isPositive()
-				&& (delivery.isOpen(attempt) || (delivery.awaitsResult() && !attempt.awaitsAcknowledgment())));
+		boolean runs = delivery.waits().isParkedFor(WaitReason.HANDOVER)
+				|| (attempt != null && attempt.remaining().isPositive() && (delivery.isOpen(attempt)
+						|| (delivery.waits().awaitsResult() && !attempt.hold().awaitsAcknowledgment())));
 		RetryState stored = runs ? delivery.range().role().retryState(record) : null;
-		return runs && (stored == null || !stored.isCounted()) && (delivery.waitedFor(WaitReason.RETRY_AFTER)
-				|| (!delivery.hasFailed() && delivery.lastFailedNanos() == null));
+		return runs && (stored == null || !stored.isCounted()) && (delivery.waits().waitedFor(WaitReason.RETRY_AFTER)
+				|| (!delivery.hasFailed() && delivery.failures().lastFailedNanos() == null));
 	}
 
 	/** A failing record is a fault even if the next attempt waits for the rate. */
@@ -111,13 +115,13 @@ public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Dur
 			return false;
 		}
 		Circuit circuit = delivery.lastCircuit();
-		if (delivery.copiedFrom() != null && (delivery.isParkedFor(WaitReason.OUTAGE)
+		if (delivery.polled().copiedFrom() != null && (delivery.waits().isParkedFor(WaitReason.OUTAGE)
 				|| (circuit != null && circuit.pauseOf(tenant).isPaused() && !delivery.mayHaveCopy()))) {
 			return true;
 		}
-		boolean waitsToStart = delivery.state() == DeliveryState.QUEUED || delivery.isParkedFor(WaitReason.RETRY)
-				|| delivery.isParkedFor(WaitReason.FETCH);
-		Obstacle hold = waitsToStart ? delivery.closedBy() : null;
+		boolean waitsToStart = delivery.state() == DeliveryState.QUEUED
+				|| delivery.waits().isParkedFor(WaitReason.RETRY) || delivery.waits().isParkedFor(WaitReason.FETCH);
+		Obstacle hold = waitsToStart ? delivery.waits().closedBy() : null;
 		return hold != null && hold.holds() && (hold != Obstacle.SCOPE_RATE || !delivery.hasFailed());
 	}
 
@@ -130,15 +134,16 @@ public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Dur
 	/** What a record waits for, also within its handler; null if it does not wait. */
 	public static @Nullable WaitReason waitOf(Delivery delivery) {
 		Attempt attempt = delivery.attempt();
-		return (attempt != null && attempt.isWaitingForPermit() && !attempt.isDecided()) ? WaitReason.CONNECTION
+		return (attempt != null && attempt.clock().isWaitingForPermit() && !attempt.isDecided()) ? WaitReason.CONNECTION
 				: delivery.waitsFor();
 	}
 
 	/** Stands in for a waiting record whose content was dropped to save memory. */
 	private static ConsumerRecord<byte[], byte[]> withoutContent(Delivery delivery) {
 		TopicPartition partition = delivery.range().partition();
-		return new ConsumerRecord<>(partition.topic(), partition.partition(), delivery.offset(), delivery.timestamp(),
-				TimestampType.CREATE_TIME, -1, DROPPED, null, null, new RecordHeaders(), Optional.empty());
+		return new ConsumerRecord<>(partition.topic(), partition.partition(), delivery.offset(),
+				delivery.polled().timestamp(), TimestampType.CREATE_TIME, -1, DROPPED, null, null, new RecordHeaders(),
+				Optional.empty());
 	}
 
 	private static Duration millis(long nanos) {

@@ -220,7 +220,7 @@ public final class PartitionViews implements PollStep {
 			.stream()
 			.map((range) -> range.queues().first())
 			.filter(Objects::nonNull)
-			.map(Delivery::timestamp);
+			.map((each) -> each.polled().timestamp());
 		Long oldest = Stream.concat(pending, queued).min(Comparator.naturalOrder()).orElse(null);
 		if (oldest != null && oldest > 0) {
 			return Instant.ofEpochMilli(oldest).plus(partition.role().delay());

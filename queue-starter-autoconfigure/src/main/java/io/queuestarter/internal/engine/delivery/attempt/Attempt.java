@@ -1,14 +1,16 @@
 package io.queuestarter.internal.engine.delivery.attempt;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
-import java.util.Objects;
-import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
+import java.util.concurrent.TimeUnit;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.header.Headers;
 import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.support.Acknowledgment;
 
+import io.queuestarter.QueueContext;
 import io.queuestarter.QueuePartialCommitException;
 import io.queuestarter.delivery.RolledBackException;
 import io.queuestarter.internal.base.clock.TimeSource;
@@ -20,39 +22,45 @@ import io.queuestarter.internal.engine.outage.Circuit;
 import io.queuestarter.internal.engine.outage.OutagePause;
 
 /**
- * One attempt to process a record. It holds a slot, and is the handler's
+ * One attempt to process a record. It is the handler's {@link QueueContext} and
  * {@link Acknowledgment}. Success, failure, a timeout and a revocation may race, and only
  * the first of them decides the result. An attempt is "open" until then. It is "cut off"
  * if the queue has ended it without a result from its handler.
  * <p>
  * Results are passed to an {@link AttemptResultListener}, which settles, retries or
- * dead-letters the record. <em>Thread-safe.</em>
+ * dead-letters the record. Its parts know the rest: the {@link AttemptClock}, the
+ * {@link Cancellation}, the {@link SlotHold} and the {@link AttemptTrace}.
+ * <em>Thread-safe.</em>
  */
 /*
  * While an attempt is open, its Delivery (the polled record with its state) holds the
  * attempt in its state field. The thread that replaces it there decides the result; all
  * later results are ignored.
- *
- * The slot is released once the attempt is decided and its handler has returned. The
- * deciding thread and the worker both check for that, and a compare-and-set ensures that
- * only one of them releases the slot. In an ordered queue, the slot holds the key. So it
- * also waits for the call's asynchronous work, and the thread that ends it checks, too.
  */
-public final class Attempt extends AttemptContext implements Acknowledgment {
+public final class Attempt implements HandlerCall, QueueContext, Acknowledgment {
 
-	private static final AtomicIntegerFieldUpdater<Attempt> FREED = AtomicIntegerFieldUpdater.newUpdater(Attempt.class,
-			"freed");
+	private final Delivery delivery;
+
+	private final ConsumerRecord<byte[], byte[]> record;
+
+	private final int number;
+
+	/** Volatile; set once, by the worker. */
+	private volatile @Nullable RequestState request;
+
+	private final AttemptClock clock;
+
+	private final Cancellation cancellation = new Cancellation(this);
+
+	private final SlotHold hold;
+
+	private final AttemptTrace trace = new AttemptTrace();
 
 	private final AttemptResultListener resultListener;
-
-	private final int slot;
 
 	private final Circuit circuit;
 
 	private final CallSends callSends = new CallSends(this);
-
-	/** 1 once the slot was released. */
-	private volatile int freed;
 
 	/**
 	 * Volatile; set when the attempt was ended by a timeout, a cancellation or a move to
@@ -78,24 +86,6 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	/** Volatile; set by the worker before the handler runs. */
 	private volatile @Nullable OpenSends sends;
 
-	/** Volatile; written by the worker. */
-	private volatile boolean holdsPermit;
-
-	/** Volatile; set once, by the worker. */
-	private volatile @Nullable Long firstPermitNanos;
-
-	/** Volatile; set once the method and its result have ended. */
-	private volatile boolean unacknowledged;
-
-	/** Volatile; whether the handler has reported a result, even a late one. */
-	private volatile boolean answered;
-
-	/** Volatile; set by the worker. */
-	private volatile boolean isParked;
-
-	/** Volatile; created by the worker, and only in an ordered queue. */
-	private volatile @Nullable LaterWork laterWork;
-
 	/**
 	 * Volatile; null unless the handler is a plain {@code @KafkaListener} that runs as a
 	 * queue (an adopted listener).
@@ -104,10 +94,29 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 
 	public Attempt(Delivery delivery, ConsumerRecord<byte[], byte[]> record, int number,
 			AttemptResultListener resultListener, int slot, TimeSource time, long timeoutNanos, Circuit circuit) {
-		super(delivery, record, number, time, timeoutNanos);
+		this.delivery = delivery;
+		this.record = record;
+		this.number = number;
 		this.resultListener = resultListener;
-		this.slot = slot;
+		this.clock = new AttemptClock(time, timeoutNanos);
+		this.hold = new SlotHold(this, resultListener, slot);
 		this.circuit = circuit;
+	}
+
+	public AttemptClock clock() {
+		return this.clock;
+	}
+
+	public Cancellation cancellation() {
+		return this.cancellation;
+	}
+
+	public SlotHold hold() {
+		return this.hold;
+	}
+
+	public AttemptTrace trace() {
+		return this.trace;
 	}
 
 	/**
@@ -144,46 +153,6 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 		return this.cutOff;
 	}
 
-	/**
-	 * Claims the right to release the slot, if the attempt is decided and its call is
-	 * over.
-	 * @return {@code true} if the caller must release the slot
-	 */
-	public boolean claimSlotIfEnded() {
-		return needsNoSlot() && isDecided() && claimSlot();
-	}
-
-	private boolean needsNoSlot() {
-		return hasEnded() || (this.isParked && hasLeft());
-	}
-
-	/** Reports the end of a call, once both its worker and its later work are done. */
-	private void reportIfLeft() {
-		if (needsNoSlot()) {
-			this.resultListener.left(this);
-		}
-	}
-
-	private void laterWorkEnded() {
-		reportIfLeft();
-		if (claimSlotIfEnded()) {
-			this.resultListener.slotUnused(this.slot);
-		}
-	}
-
-	/**
-	 * Claims the right to release the slot, even if the handler is stuck.
-	 * @return {@code true} if the caller must release the slot
-	 */
-	public boolean claimSlot() {
-		return FREED.compareAndSet(this, 0, 1);
-	}
-
-	/** Whether the slot was released, or is about to be. */
-	public boolean isSlotClaimed() {
-		return this.freed == 1;
-	}
-
 	@Override
 	public void expectAsyncResult() {
 		this.hasAsyncResult = true;
@@ -197,85 +166,10 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 		return this.hasAsyncResult;
 	}
 
-	/**
-	 * Notes that the handler has ended, and that only {@link #acknowledge()} settles the
-	 * record.
-	 */
-	public void awaitAcknowledgment() {
-		this.unacknowledged = true;
-	}
-
-	/** Whether the handler has ended and left the record to {@link #acknowledge()}. */
-	public boolean awaitsAcknowledgment() {
-		return this.unacknowledged;
-	}
-
 	@Override
 	public boolean isOrdered() {
 		TaskQueue<Delivery> queue = delivery().queue();
 		return queue != null && queue.isOrdered();
-	}
-
-	@Override
-	public Runnable continuesLater(Runnable giveUp) {
-		LaterWork work = Objects.requireNonNullElseGet(this.laterWork, LaterWork::new);
-		work.begin(giveUp);
-		this.laterWork = work;
-		return () -> {
-			work.end();
-			laterWorkEnded();
-		};
-	}
-
-	/** Whether its key waits for work that the handler has left to other threads. */
-	public boolean hasLaterWork() {
-		return this.laterWork != null;
-	}
-
-	/** Whether such work still runs. */
-	public boolean isLaterWorkRunning() {
-		LaterWork work = this.laterWork;
-		return work != null && work.isRunning();
-	}
-
-	/**
-	 * Notes that the record waits for the result of an adopted listener. That needs no
-	 * slot, because the record itself holds its key. Worker thread only.
-	 */
-	public void markParked() {
-		this.isParked = true;
-	}
-
-	/**
-	 * Whether the call is over, so that the next call of its key may start. In an ordered
-	 * queue, that includes its asynchronous work, and the answer of a handler that takes
-	 * an {@link Acknowledgment}.
-	 */
-	public boolean hasEnded() {
-		return hasLeft() && !isLaterWorkRunning() && !(this.unacknowledged && !this.answered && isOrdered());
-	}
-
-	/** Notes that no answer of the handler is outstanding. */
-	public void markAnswered() {
-		this.answered = true;
-		if (this.unacknowledged) {
-			laterWorkEnded();
-		}
-	}
-
-	/**
-	 * Once {@code max-timeout} has passed, stops waiting for an acknowledgment, and
-	 * cancels the work whose end cannot be seen after a cancellation.
-	 * @param nowNanos current {@link TimeSource#nanoTime()}
-	 */
-	public void giveUpIfOverMaximum(long nowNanos) {
-		if (isOverMaximum(nowNanos)) {
-			markAnswered();
-			LaterWork work = this.laterWork;
-			if (work != null) {
-				work.giveUp();
-			}
-		}
 	}
 
 	@Override
@@ -292,36 +186,36 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 		return this.called;
 	}
 
-	@Override
+	/** The calling thread starts the handler; see {@link Cancellation#enter()}. */
 	public void enter() {
-		super.enter();
+		this.cancellation.enter();
 		this.resultListener.entered(this);
 	}
 
-	@Override
+	/** The handler has returned. Clears the thread's interrupt flag. */
 	public void leave() {
-		super.leave();
-		reportIfLeft();
+		this.cancellation.leave();
+		hold().reportIfLeft();
 	}
 
 	/**
 	 * The calling thread starts the handler for a batch. A timeout of this attempt alone
 	 * does not interrupt the thread.
-	 * @param cancellation runs when the attempt is cancelled, and again when its
-	 * postponed interrupt is due
+	 * @param onCancel runs when the attempt is cancelled, and again when its postponed
+	 * interrupt is due
 	 * @param shared the call, or {@code null} if the batch has no other record
 	 */
-	public void enterBatch(Runnable cancellation, @Nullable SharedCall shared) {
+	public void enterBatch(Runnable onCancel, @Nullable SharedCall shared) {
 		this.sharedCall = shared;
-		enteredBatch(cancellation);
-		onCancel(cancellation);
+		this.cancellation.enteredBatch(onCancel);
+		onCancel(onCancel);
 		this.resultListener.entered(this);
 	}
 
 	/** The handler of the batch has returned. */
 	public void leaveBatch() {
-		markLeft();
-		reportIfLeft();
+		this.cancellation.markLeft();
+		hold().reportIfLeft();
 	}
 
 	/**
@@ -341,7 +235,7 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	public void abandon() {
 		this.cutOff = true;
 		this.resultListener.abandoned(this);
-		cancel();
+		cancellation().cancel();
 	}
 
 	/**
@@ -350,7 +244,7 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	 * @param nowNanos current {@link TimeSource#nanoTime()}
 	 */
 	public boolean isOverdue(long nowNanos) {
-		return nanosLeft(nowNanos) <= 0 && !isDecided();
+		return clock().nanosLeft(nowNanos) <= 0 && !isDecided();
 	}
 
 	/**
@@ -360,24 +254,7 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	 * @param nowNanos current {@link TimeSource#nanoTime()}
 	 */
 	public boolean isOverdueAfterResult(long nowNanos) {
-		return nanosLeft(nowNanos) <= 0 && isDecided() && !isCancelled() && !hasEnded();
-	}
-
-	/** Whether the handler holds a permit of a connection pool. */
-	public boolean holdsPermit() {
-		return this.holdsPermit;
-	}
-
-	public void setHoldsPermit(boolean holdsPermit) {
-		this.holdsPermit = holdsPermit;
-		if (holdsPermit && this.firstPermitNanos == null) {
-			this.firstPermitNanos = nanoTime();
-		}
-	}
-
-	/** When the handler got its first permit, or null if it has had none. */
-	public @Nullable Long firstPermitNanos() {
-		return this.firstPermitNanos;
+		return clock().nanosLeft(nowNanos) <= 0 && isDecided() && !isCancelled() && !hold().hasEnded();
 	}
 
 	/** Circuit that counts the attempt's outcome. */
@@ -393,11 +270,6 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	/** The time on a clock that stops while its record is paused. */
 	public long workingNanos(long nowNanos) {
 		return this.circuit.workingNanos(delivery().tenantOrNull(), nowNanos);
-	}
-
-	/** Number of the slot that the attempt occupies. */
-	public int slot() {
-		return this.slot;
 	}
 
 	@Override
@@ -468,7 +340,7 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	@Override
 	public void handled() {
 		AfterCommit.run(() -> {
-			markAnswered();
+			hold().markAnswered();
 			OpenSends.after(this.sends, () -> this.callSends.then(attempts(), () -> this.resultListener.handled(this)));
 		}, this::rolledBack);
 	}
@@ -479,9 +351,9 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	 * caused the rollback.
 	 */
 	private void rolledBack() {
-		if (isRunByCaller()) {
+		if (this.cancellation.isRunByCaller()) {
 			this.rolledBack = true;
-			markAnswered();
+			hold().markAnswered();
 		}
 		else {
 			failed(new RolledBackException());
@@ -499,7 +371,7 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 
 	@Override
 	public void failed(Throwable error) {
-		markAnswered();
+		hold().markAnswered();
 		this.resultListener.failed(this, error);
 	}
 
@@ -526,13 +398,13 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	@Override
 	public void retryAfter(Duration delay) {
 		Duration left = delay.isNegative() ? Duration.ZERO : delay;
-		markAnswered();
+		hold().markAnswered();
 		run(() -> this.resultListener.retryAfter(this, left));
 	}
 
 	@Override
 	public void reject(String reason) {
-		markAnswered();
+		hold().markAnswered();
 		run(() -> this.resultListener.rejected(this, reason));
 	}
 
@@ -551,6 +423,114 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 
 	public boolean hasNotes() {
 		return this.notes != null;
+	}
+
+	@Override
+	public void onCancel(Runnable action) {
+		this.cancellation.onCancel(action);
+	}
+
+	@Override
+	public boolean isCancelled() {
+		return this.cancellation.isCancelled();
+	}
+
+	@Override
+	public Runnable continuesLater(Runnable giveUp) {
+		return this.hold.continuesLater(giveUp);
+	}
+
+	@Override
+	public boolean hasEndedWithoutSuccess() {
+		return this.trace.hasEndedWithoutSuccess();
+	}
+
+	@Override
+	public void run(Runnable task) {
+		this.trace.scope().run(task);
+	}
+
+	/** The current time on the clock of the queue. */
+	public long nanoTime() {
+		return this.clock.time.nanoTime();
+	}
+
+	/** The polled record with its state. */
+	public Delivery delivery() {
+		return this.delivery;
+	}
+
+	/**
+	 * Notes that a push queue sends the record to its HTTP or gRPC endpoint. Worker
+	 * thread only, once.
+	 */
+	public RequestState beginRequest() {
+		RequestState begun = new RequestState();
+		this.request = begun;
+		return begun;
+	}
+
+	/** The state of a push queue's request, or null if the handler is a method. */
+	public @Nullable RequestState request() {
+		return this.request;
+	}
+
+	/** The record as polled. */
+	public ConsumerRecord<byte[], byte[]> record() {
+		return this.record;
+	}
+
+	@Override
+	public String id() {
+		return this.trace.scope().identities().of(this);
+	}
+
+	@Override
+	public int attempt() {
+		return this.number;
+	}
+
+	@Override
+	public String lane() {
+		return this.delivery.context().lane();
+	}
+
+	@Override
+	public @Nullable String zone() {
+		return this.delivery.context().zone();
+	}
+
+	@Override
+	public void copyTo(Headers headers) {
+		this.delivery.context().copy(this.record.headers(), headers);
+	}
+
+	@Override
+	public int mergeCount() {
+		return this.delivery.polled().history().mergesOf(this.record);
+	}
+
+	@Override
+	public Instant deadline() {
+		return this.clock.time.now().plusNanos(this.clock.nanosLeft(this.clock.time.nanoTime()));
+	}
+
+	@Override
+	public Duration remaining() {
+		return Duration.ofNanos(Math.max(0, this.clock.nanosLeft(this.clock.time.nanoTime())));
+	}
+
+	@Override
+	public boolean extend(Duration needed) {
+		if (needed.isNegative()) {
+			throw new IllegalArgumentException("'time' must not be negative: " + needed);
+		}
+		return !isCancelled() && this.clock.extend(TimeUnit.NANOSECONDS.convert(needed));
+	}
+
+	@Override
+	public String toString() {
+		return this.delivery + " attempt " + this.number;
 	}
 
 }

@@ -409,7 +409,7 @@ public final class CallSends {
 	public void then(List<Attempt> done, Runnable success) {
 		whenEnded(success, (failure) -> {
 			// A handler that acknowledges in a callback of this send will never answer.
-			this.call.attempts().forEach(Attempt::markAnswered);
+			this.call.attempts().forEach((each) -> each.hold().markAnswered());
 			rejectIfCommitted(done, failure);
 			if (!isDecided()) {
 				this.call.failed(failure);

@@ -79,7 +79,7 @@ public interface HandlerCall {
 
 	/**
 	 * Notes work that goes on after the handler has returned. The call has not
-	 * {@link Attempt#hasEnded() ended} before that work has. Call it only in an ordered
+	 * {@link SlotHold#hasEnded() ended} before that work has. Call it only in an ordered
 	 * queue, and while the handler or other such work still runs.
 	 * @param giveUp runs at {@code max-timeout}, and must not block
 	 * @return must be run once, when the work has ended

@@ -66,7 +66,7 @@ public record IdentityRule(String group, String part, String lane) {
 	}
 
 	/** The id of an attempt's record. */
-	public String of(AttemptContext attempt) {
+	public String of(Attempt attempt) {
 		return of(attempt.record(), attempt.delivery().range().role());
 	}
 
@@ -74,7 +74,7 @@ public record IdentityRule(String group, String part, String lane) {
 	 * Whether a record lacks the key or header that should identify it, and so gets the
 	 * default id.
 	 */
-	public boolean isMissingIn(AttemptContext attempt) {
+	public boolean isMissingIn(Attempt attempt) {
 		return !this.part.equals(RECORD) && !this.part.equals(LETTER) && needsValue(attempt.record());
 	}
 

@@ -49,7 +49,7 @@ public final class AwaitedLetters implements RecordHolder {
 		Consumer<Delivery> dispatch = request.dispatch();
 		if (delivery.park(DeliveryState.QUEUED, WaitReason.KEY, Delivery.NOT_KNOWN)) {
 			this.parked.add(() -> {
-				if (delivery.waitedFor(WaitReason.KEY)) {
+				if (delivery.waits().waitedFor(WaitReason.KEY)) {
 					dispatch.accept(delivery);
 				}
 			});

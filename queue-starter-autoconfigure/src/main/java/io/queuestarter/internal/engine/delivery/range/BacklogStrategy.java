@@ -119,6 +119,18 @@ public interface BacklogStrategy {
 
 	// The records of the backlogs
 
+	/**
+	 * Whether its backlogs are those of keys, whose records run in order. Thread-safe.
+	 */
+	default boolean defersKeys() {
+		return false;
+	}
+
+	/** Why backlogs that stop the partition stay in its window, or null. */
+	default @Nullable DeferralObstacle refusal() {
+		return null;
+	}
+
 	/** The backlogs that have left the window. Thread-safe. */
 	default List<? extends Backlog> all() {
 		return List.of();
@@ -214,6 +226,11 @@ public interface BacklogStrategy {
 
 		/** It has no record in the log from this offset on. */
 		long shownEnd();
+
+		/** Whether its records can be assumed to have one tenant. */
+		default boolean hasOneTenant() {
+			return true;
+		}
 
 		/** Number of its records that have finished since it left the window. */
 		long finished();

@@ -190,7 +190,7 @@ public final class PartitionRange {
 	public Delivery admitOutsideLedger(ConsumerRecord<byte[], byte[]> record, RecordContext context, long nowNanos) {
 		Delivery delivery = newDelivery(record, context, RangeMemory.sizeOf(record), nowNanos);
 		delivery.trackByKey();
-		this.memory.take(delivery.size());
+		this.memory.take(delivery.polled().size());
 		this.outstanding.incrementAndGet(counterOf(delivery));
 		this.outstandingInBacklogs.incrementAndGet();
 		return delivery;
@@ -210,7 +210,7 @@ public final class PartitionRange {
 	 * reading.
 	 */
 	public boolean isFromEarlierAssignment(Delivery delivery, TimeSource time) {
-		long ageMillis = time.brokerNow().toEpochMilli() - delivery.timestamp();
+		long ageMillis = time.brokerNow().toEpochMilli() - delivery.polled().timestamp();
 		return ageMillis - READING_STARTS_MILLIS > TimeUnit.NANOSECONDS
 			.toMillis(time.nanoTime() - Objects.requireNonNull(this.firstAdmittedNanos));
 	}
@@ -335,7 +335,7 @@ public final class PartitionRange {
 			this.outstandingInBacklogs.decrementAndGet();
 		}
 		this.outstanding.decrementAndGet(counterOf(delivery));
-		delivery.clear();
+		delivery.polled().clear();
 	}
 
 	/**

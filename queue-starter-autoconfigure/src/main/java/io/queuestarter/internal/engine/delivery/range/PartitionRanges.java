@@ -293,7 +293,7 @@ public final class PartitionRanges implements RecordHolder {
 		advance();
 		OffsetRanges.Builder pending = new OffsetRanges.Builder();
 		last().ledger().forEachOutstanding((delivery) -> {
-			if (delivery.awaitsResult()) {
+			if (delivery.waits().awaitsResult()) {
 				pending.add(delivery.offset(), delivery.offset());
 			}
 		});

@@ -111,7 +111,8 @@ public record PartitionTasks(List<TaskQueue<Delivery>> own, List<TaskQueue<Deliv
 		Delivery oldest = null;
 		for (TaskQueue<Delivery> queue : this.own) {
 			Delivery first = queue.first();
-			oldest = (first != null && (oldest == null || first.timestamp() < oldest.timestamp())) ? first : oldest;
+			oldest = (first != null && (oldest == null || first.polled().timestamp() < oldest.polled().timestamp()))
+					? first : oldest;
 		}
 		return oldest;
 	}

@@ -104,7 +104,7 @@ public final class Suspects implements RecordHolder {
 	public @Nullable Delivery first(LongPredicate wanted) {
 		for (Iterator<Parked> all = this.parked.iterator(); all.hasNext();) {
 			Delivery delivery = all.next().delivery();
-			if (!delivery.isParkedFor(WaitReason.SUSPECT)) {
+			if (!delivery.waits().isParkedFor(WaitReason.SUSPECT)) {
 				all.remove();
 			}
 			else if (wanted.test(delivery.offset())) {
@@ -136,7 +136,7 @@ public final class Suspects implements RecordHolder {
 	/** The parked suspects that have waited longest, up to a maximum number. */
 	public List<Delivery> oldest(int maxCount) {
 		return this.parked.stream()
-			.filter((suspect) -> suspect.delivery().isParkedFor(WaitReason.SUSPECT))
+			.filter((suspect) -> suspect.delivery().waits().isParkedFor(WaitReason.SUSPECT))
 			.map(Parked::delivery)
 			.limit(Math.max(0, maxCount))
 			.toList();
@@ -144,11 +144,13 @@ public final class Suspects implements RecordHolder {
 
 	/** Counts the suspects that wait. */
 	public long waiting() {
-		return this.parked.stream().filter((suspect) -> suspect.delivery().isParkedFor(WaitReason.SUSPECT)).count();
+		return this.parked.stream()
+			.filter((suspect) -> suspect.delivery().waits().isParkedFor(WaitReason.SUSPECT))
+			.count();
 	}
 
 	private void wake(Parked suspect) {
-		if (this.parked.remove(suspect) && suspect.delivery().isParkedFor(WaitReason.SUSPECT)) {
+		if (this.parked.remove(suspect) && suspect.delivery().waits().isParkedFor(WaitReason.SUSPECT)) {
 			suspect.dispatch().accept(suspect.delivery());
 		}
 	}

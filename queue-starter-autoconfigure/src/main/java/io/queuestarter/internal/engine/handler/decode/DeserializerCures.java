@@ -89,7 +89,7 @@ public final class DeserializerCures {
 	}
 
 	private Optional<String> ofKey(Attempt attempt, Throwable error) {
-		Class<?> created = attempt.keyClass();
+		Class<?> created = attempt.trace().keyClass();
 		byte[] bytes = attempt.record().key();
 		if (created == null || bytes == null) {
 			return Optional.empty();
@@ -104,7 +104,7 @@ public final class DeserializerCures {
 	}
 
 	private Optional<String> ofValue(Attempt attempt, Throwable error) {
-		Class<?> created = attempt.valueClass();
+		Class<?> created = attempt.trace().valueClass();
 		byte[] bytes = attempt.record().value();
 		if (created == null || bytes == null) {
 			return Optional.empty();

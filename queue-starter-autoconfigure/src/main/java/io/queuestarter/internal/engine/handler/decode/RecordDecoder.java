@@ -44,7 +44,7 @@ public record RecordDecoder(PartDecoder keys, PartDecoder values, boolean allows
 	public ConsumerRecord<Object, Object> decode(ConsumerRecord<byte[], byte[]> record, @Nullable Attempt attempt) {
 		Headers headers = Clones.of(record.headers());
 		if (attempt != null) {
-			long retriedNanos = attempt.startedNanos() - attempt.delivery().firstStartNanos();
+			long retriedNanos = attempt.clock().startedNanos() - attempt.delivery().firstStartNanos();
 			for (Header header : headers.toArray()) {
 				Schedule.check(header, attempt, retriedNanos);
 			}

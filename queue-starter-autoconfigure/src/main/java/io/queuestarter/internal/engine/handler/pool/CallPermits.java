@@ -60,7 +60,7 @@ public final class CallPermits {
 		Permit permit = permits.request(this, pool, new Permit.Demand(transaction.isReadOnly(), session != null));
 		permits.await(permit);
 		this.held.add(new Held(transaction, session, permits, permit));
-		this.attempts.forEach((attempt) -> attempt.setHoldsPermit(true));
+		this.attempts.forEach((attempt) -> attempt.clock().setHoldsPermit(true));
 	}
 
 	public void begun(TransactionExecution transaction) {
@@ -97,7 +97,7 @@ public final class CallPermits {
 			if (isUnused.test(this.held.get(index))) {
 				Held ended = this.held.remove(index);
 				ended.permits.release(ended.permit);
-				this.attempts.forEach((attempt) -> attempt.setHoldsPermit(holdsAny()));
+				this.attempts.forEach((attempt) -> attempt.clock().setHoldsPermit(holdsAny()));
 			}
 		}
 	}
@@ -112,12 +112,12 @@ public final class CallPermits {
 
 	void beginWait() {
 		long now = nanoTime();
-		this.attempts.forEach((attempt) -> attempt.beginPermitWait(now));
+		this.attempts.forEach((attempt) -> attempt.clock().beginPermitWait(now));
 	}
 
 	void endWait() {
 		long now = nanoTime();
-		this.attempts.forEach((attempt) -> attempt.endPermitWait(now));
+		this.attempts.forEach((attempt) -> attempt.clock().endPermitWait(now));
 	}
 
 	long nanoTime() {
@@ -125,7 +125,7 @@ public final class CallPermits {
 	}
 
 	long startedNanos() {
-		return this.attempts.get(0).startedNanos();
+		return this.attempts.get(0).clock().startedNanos();
 	}
 
 	Duration remaining() {

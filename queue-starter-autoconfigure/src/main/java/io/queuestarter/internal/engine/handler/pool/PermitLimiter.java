@@ -21,7 +21,7 @@ public record PermitLimiter(Supplier<List<Attempt>> attempts) implements Limiter
 	@Override
 	public @Nullable SlotLimit limit() {
 		List<Attempt> all = this.attempts.get();
-		int waiting = (int) all.stream().filter(Attempt::isWaitingForPermit).count();
+		int waiting = (int) all.stream().filter((each) -> each.clock().isWaitingForPermit()).count();
 		return (4 * waiting > all.size()) ? new SlotLimit(all.size() - waiting, LimitReason.CONNECTION_POOL) : null;
 	}
 

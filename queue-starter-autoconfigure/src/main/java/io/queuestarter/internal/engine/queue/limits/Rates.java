@@ -83,7 +83,7 @@ public final class Rates {
 			return former;
 		}
 		long now = this.time.nanoTime();
-		RateLimiter<Delivery> limiter = new RateLimiter<>(maxRate, Delivery::size, Delivery::cost, now);
+		RateLimiter<Delivery> limiter = new RateLimiter<>(maxRate, (each) -> each.polled().size(), Delivery::cost, now);
 		if (former != null) {
 			limiter.takeDebtsOf(former.limiter());
 		}

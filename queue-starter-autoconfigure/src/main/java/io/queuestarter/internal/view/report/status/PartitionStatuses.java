@@ -200,9 +200,9 @@ public final class PartitionStatuses {
 	}
 
 	private @Nullable Instant until(Delivery delivery) {
-		long until = delivery.parkedUntil();
-		return (until != Delivery.NOT_KNOWN)
-				? this.now.plusNanos(until - this.nowNanos).truncatedTo(ChronoUnit.SECONDS) : null;
+		long until = delivery.waits().parkedUntil();
+		return (until != Delivery.NOT_KNOWN) ? this.now.plusNanos(until - this.nowNanos).truncatedTo(ChronoUnit.SECONDS)
+				: null;
 	}
 
 }

@@ -25,7 +25,7 @@ public record StuckCalls(int count, List<Call> oldest) {
 		long now = queue.time().nanoTime();
 		return new StuckCalls(all.size(),
 				all.stream()
-					.sorted(Comparator.comparingLong((attempt) -> attempt.openedNanos() - now))
+					.sorted(Comparator.comparingLong((attempt) -> attempt.clock().openedNanos() - now))
 					.limit(MAX_LISTED)
 					.map((attempt) -> Call.of(attempt, now))
 					.toList());
@@ -43,9 +43,10 @@ public record StuckCalls(int count, List<Call> oldest) {
 
 		static Call of(Attempt attempt, long nowNanos) {
 			Delivery delivery = attempt.delivery();
-			return new Call(delivery.source() + "@" + delivery.sourceOffset(),
-					Duration.ofNanos(nowNanos - attempt.openedNanos()).truncatedTo(ChronoUnit.MILLIS),
-					attempt.stack()
+			return new Call(delivery.source() + "@" + delivery.polled().sourceOffset(),
+					Duration.ofNanos(nowNanos - attempt.clock().openedNanos()).truncatedTo(ChronoUnit.MILLIS),
+					attempt.cancellation()
+						.stack()
 						.stream()
 						.limit(PartitionStatuses.MAX_STACK_FRAMES)
 						.map(StackTraceElement::toString)

@@ -16,7 +16,6 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
-import io.queuestarter.internal.engine.deferred.PartyBacklog;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
@@ -80,10 +79,10 @@ public final class TenantStatuses {
 		if (records != null) {
 			records.forEach((delivery) -> {
 				Tally tally = tallyOf(delivery);
-				if (tally == null || delivery.isEnded() || delivery.awaitsSchedule()) {
+				if (tally == null || delivery.isEnded() || delivery.waits().awaitsSchedule()) {
 					return;
 				}
-				if (delivery.state() == DeliveryState.COPYING && delivery.waitedFor(WaitReason.MOVE)) {
+				if (delivery.state() == DeliveryState.COPYING && delivery.waits().waitedFor(WaitReason.MOVE)) {
 					// Its copy may be counted already.
 					this.unread++;
 					return;
@@ -102,10 +101,7 @@ public final class TenantStatuses {
 
 	/** Returns the number of the backlog's records in the log whose tenant is known. */
 	private long add(BacklogStrategy.Backlog backlog) {
-		// The records of a deferred key are assumed to have one tenant. A backlog that
-		// was
-		// deferred by other headers, before a deployment, may have many.
-		Delivery first = (backlog instanceof PartyBacklog party && !party.isOpenEnded()) ? null : backlog.first();
+		Delivery first = backlog.hasOneTenant() ? backlog.first() : null;
 		Tally tally = (first != null) ? tallyOf(first) : null;
 		long inLog = (tally != null) ? backlog.shownInLog() : 0;
 		if (tally != null) {
@@ -232,17 +228,17 @@ public final class TenantStatuses {
 
 		void add(Delivery delivery) {
 			this.inMemory++;
-			if (this.oldest == null || delivery.sourceTimestamp() < this.oldest.sourceTimestamp()) {
+			if (this.oldest == null || delivery.polled().sourceTimestamp() < this.oldest.polled().sourceTimestamp()) {
 				this.oldest = delivery;
 			}
-			if (this.queued == null && delivery.isQueued()) {
+			if (this.queued == null && delivery.waits().isQueued()) {
 				this.queued = delivery;
 			}
 			Circuit circuit = delivery.lastCircuit();
 			boolean isPaused = circuit != null && circuit.pauseOf(this.name).isPaused();
 			this.isDownAlone |= circuit != null && isPaused && !circuit.isPaused();
-			this.isInOutage |= isPaused || delivery.isParkedFor(WaitReason.OUTAGE);
-			this.isRetrying |= delivery.hasFailed() && !delivery.waitedFor(WaitReason.RETRY_AFTER);
+			this.isInOutage |= isPaused || delivery.waits().isParkedFor(WaitReason.OUTAGE);
+			this.isRetrying |= delivery.hasFailed() && !delivery.waits().waitedFor(WaitReason.RETRY_AFTER);
 		}
 
 		boolean isHeldAlone() {
@@ -260,8 +256,8 @@ public final class TenantStatuses {
 			Delivery first = this.oldest;
 			return new TenantStatus(id, this.lane.engine.lane(), state, this.inMemory + this.inLog, this.inLog > 0,
 					inFlight, perSecond(state), pace.rate(),
-					(first != null && first.sourceTimestamp() >= 0) ? Instant.ofEpochMilli(first.sourceTimestamp())
-							: null,
+					(first != null && first.polled().sourceTimestamp() >= 0)
+							? Instant.ofEpochMilli(first.polled().sourceTimestamp()) : null,
 					(first != null) ? first.range().partition() + "@" + first.offset() : null,
 					(last != null) ? last.error() : null, (last != null) ? last.position() : null, errorAge,
 					this.stops);

@@ -330,7 +330,7 @@ final class PartitionModel {
 		}
 
 		DeferredKeys keys() {
-			return DeferredKeys.of(partition().ranges().last());
+			return this.intake.strategies().keysOf(partition().id());
 		}
 
 		/**

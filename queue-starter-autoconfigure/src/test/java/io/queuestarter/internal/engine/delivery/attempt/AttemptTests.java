@@ -53,17 +53,17 @@ class AttemptTests {
 		Attempt answeredFirst = start();
 		answeredFirst.enter();
 		answeredFirst.claim();
-		assertThat(answeredFirst.claimSlotIfEnded()).isFalse();
+		assertThat(answeredFirst.hold().claimSlotIfEnded()).isFalse();
 		answeredFirst.leave();
-		assertThat(answeredFirst.claimSlotIfEnded()).isTrue();
-		assertThat(answeredFirst.claimSlotIfEnded()).isFalse();
+		assertThat(answeredFirst.hold().claimSlotIfEnded()).isTrue();
+		assertThat(answeredFirst.hold().claimSlotIfEnded()).isFalse();
 
 		Attempt returnedFirst = start();
 		returnedFirst.enter();
 		returnedFirst.leave();
-		assertThat(returnedFirst.claimSlotIfEnded()).isFalse();
+		assertThat(returnedFirst.hold().claimSlotIfEnded()).isFalse();
 		returnedFirst.claim();
-		assertThat(returnedFirst.claimSlotIfEnded()).isTrue();
+		assertThat(returnedFirst.hold().claimSlotIfEnded()).isTrue();
 	}
 
 	@Test
@@ -72,10 +72,10 @@ class AttemptTests {
 		attempt.enter();
 		attempt.claim();
 
-		assertThat(attempt.claimSlot()).isTrue();
+		assertThat(attempt.hold().claimSlot()).isTrue();
 
 		attempt.leave();
-		assertThat(attempt.claimSlotIfEnded()).isFalse();
+		assertThat(attempt.hold().claimSlotIfEnded()).isFalse();
 	}
 
 	@Test
@@ -166,7 +166,7 @@ class AttemptTests {
 		Attempt attempt = start();
 		attempt.enter();
 
-		attempt.cancel();
+		attempt.cancellation().cancel();
 
 		assertThat(attempt.isCancelled()).isTrue();
 		assertThat(Thread.currentThread().isInterrupted()).isTrue();
@@ -180,7 +180,7 @@ class AttemptTests {
 		attempt.enter();
 		attempt.leave();
 
-		attempt.cancel();
+		attempt.cancellation().cancel();
 
 		assertThat(attempt.isCancelled()).isTrue();
 		assertThat(Thread.currentThread().isInterrupted()).isFalse();
@@ -190,7 +190,7 @@ class AttemptTests {
 	void attemptCancelledBeforeItsRunnerEntersInterruptsItOnEntry() {
 		Attempt attempt = start();
 
-		attempt.cancel();
+		attempt.cancellation().cancel();
 		attempt.enter();
 
 		assertThat(Thread.interrupted()).isTrue();
@@ -204,8 +204,8 @@ class AttemptTests {
 		attempt.onCancel(runs::incrementAndGet);
 		assertThat(runs).hasValue(0);
 
-		attempt.cancel();
-		attempt.cancel();
+		attempt.cancellation().cancel();
+		attempt.cancellation().cancel();
 
 		assertThat(runs).hasValue(1);
 	}
@@ -215,7 +215,7 @@ class AttemptTests {
 		AtomicInteger runs = new AtomicInteger();
 		Attempt attempt = start();
 
-		attempt.cancel();
+		attempt.cancellation().cancel();
 		attempt.onCancel(runs::incrementAndGet);
 
 		assertThat(runs).hasValue(1);
@@ -228,7 +228,7 @@ class AttemptTests {
 			throw new IllegalStateException("from user code");
 		});
 
-		attempt.cancel();
+		attempt.cancellation().cancel();
 
 		assertThat(attempt.isCancelled()).isTrue();
 	}
@@ -265,7 +265,7 @@ class AttemptTests {
 		while (!worker.awaitTermination(0, TimeUnit.NANOSECONDS)) {
 			Attempt attempt = current.get();
 			if (attempt != null) {
-				attempt.cancel();
+				attempt.cancellation().cancel();
 			}
 		}
 

@@ -62,7 +62,7 @@ class PartitionRangesHoldingTests {
 
 	@Test
 	void deferredRecordIsOutstandingUntilItIsSettled() {
-		DeferredKeys keys = DeferredKeys.of(this.range);
+		DeferredKeys keys = (DeferredKeys) this.range.backlogs();
 		Delivery first = keys.take(keys.all().get(0), record(100, KEY), RecordContext.DEFAULT, 0);
 		List<Delivery> outstanding = new ArrayList<>();
 		this.ranges.forEachOutstanding(outstanding::add);
@@ -116,9 +116,8 @@ class PartitionRangesHoldingTests {
 	}
 
 	private boolean mayStart(long offset) {
-		return this.ranges
-			.admitOrPark(new StartRequest(admit(offset, KEY), true, (delivery) -> {
-			}));
+		return this.ranges.admitOrPark(new StartRequest(admit(offset, KEY), true, (delivery) -> {
+		}));
 	}
 
 	private Delivery admit(long offset, byte[] key) {

@@ -1,4 +1,4 @@
-package io.queuestarter.internal.engine.deferred;
+package io.queuestarter.internal.engine.delivery.range;
 
 /** A reason not to defer a key, tenant or lane. */
 public enum DeferralObstacle {
@@ -9,7 +9,7 @@ public enum DeferralObstacle {
 	/** The commit of a side partition has no room for all tenants and lanes that wait. */
 	TOO_MANY_PARTIES,
 
-	/** See {@link DeferralObstacles#hasFinishedOutOfTurn}. */
+	/** A later record of the key has finished before its turn, and would run again. */
 	FINISHED_OUT_OF_TURN,
 
 	/** Hundreds of keys fail, each with too few records to be worth deferring. */

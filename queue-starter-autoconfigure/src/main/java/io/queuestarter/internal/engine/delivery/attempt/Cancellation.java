@@ -8,13 +8,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import io.queuestarter.internal.base.clock.TimeSource;
-
 /**
- * The part of an {@link Attempt} that has a deadline and can be cancelled by other
- * threads. The "task" is the call of the handler on a worker thread. Cancelling sets a
- * flag, interrupts the worker and runs an action, which cancels an asynchronous result.
- * The worker of a batch is not interrupted here, because it also runs other records.
+ * Lets other threads cancel an {@link Attempt}. The "task" is the call of the handler on
+ * a worker thread. Cancelling sets a flag, interrupts the worker and runs an action,
+ * which cancels an asynchronous result. The worker of a batch is not interrupted here,
+ * because it also runs other records.
  * <p>
  * On a virtual thread, an interrupt closes the socket that the call waits for. The call
  * then returns, while the server works on. So the interrupt is <em>postponed</em> if the
@@ -29,25 +27,19 @@ import io.queuestarter.internal.base.clock.TimeSource;
  * The canceller puts a marker there while it interrupts. A worker that finds the marker
  * spins until the interrupt has arrived, then clears its interrupt flag.
  */
-public abstract class Interruptible {
+public final class Cancellation {
 
-	private static final Logger LOGGER = LoggerFactory.getLogger(Interruptible.class);
+	private static final Logger LOGGER = LoggerFactory.getLogger(Cancellation.class);
 
 	private static final Object INTERRUPTING = new Object();
 
-	private static final AtomicReferenceFieldUpdater<Interruptible, @Nullable Object> RUNNER = AtomicReferenceFieldUpdater
-		.newUpdater(Interruptible.class, Object.class, "runner");
+	private static final AtomicReferenceFieldUpdater<Cancellation, @Nullable Object> RUNNER = AtomicReferenceFieldUpdater
+		.newUpdater(Cancellation.class, Object.class, "runner");
 
-	private static final AtomicReferenceFieldUpdater<Interruptible, @Nullable Runnable> CANCELLATION = AtomicReferenceFieldUpdater
-		.newUpdater(Interruptible.class, Runnable.class, "cancellation");
+	private static final AtomicReferenceFieldUpdater<Cancellation, @Nullable Runnable> CANCELLATION = AtomicReferenceFieldUpdater
+		.newUpdater(Cancellation.class, Runnable.class, "cancellation");
 
-	private final long openedNanos;
-
-	/** How long the task may run. Volatile; only grows. */
-	private volatile long timeoutNanos;
-
-	/** Volatile; null until the task first waits for a permit. Written by the worker. */
-	private volatile @Nullable PermitWaits waits;
+	private final Attempt attempt;
 
 	/** Set by the worker; removed by worker or canceller, by compare-and-set. */
 	private volatile @Nullable Object runner;
@@ -74,86 +66,15 @@ public abstract class Interruptible {
 	@SuppressWarnings("unused") // Read by its updater
 	private volatile @Nullable Runnable cancellation;
 
-	Interruptible(long openedNanos, long timeoutNanos) {
-		this.openedNanos = openedNanos;
-		this.timeoutNanos = timeoutNanos;
-	}
-
-	/** When the task got its slot, in {@link TimeSource#nanoTime()}. */
-	public long openedNanos() {
-		return this.openedNanos;
-	}
-
-	/**
-	 * The start from which durations are measured. It moves forward after each wait for a
-	 * permit, because that wait says nothing about the record or its service.
-	 */
-	public long startedNanos() {
-		PermitWaits known = this.waits;
-		return this.openedNanos + ((known != null) ? known.totalNanos : 0);
-	}
-
-	/** How long the task has run, without its waits for permits. */
-	public long elapsedNanos(long nowNanos) {
-		PermitWaits known = this.waits;
-		if (known == null) {
-			return nowNanos - this.openedNanos;
-		}
-		return (known.isWaiting ? known.sinceNanos : nowNanos) - this.openedNanos - known.totalNanos;
-	}
-
-	/**
-	 * Stops the task's time while it waits for a permit of a connection pool. Worker
-	 * thread only.
-	 */
-	public void beginPermitWait(long nowNanos) {
-		this.waits = new PermitWaits(startedNanos() - this.openedNanos, true, nowNanos);
-	}
-
-	public void endPermitWait(long nowNanos) {
-		this.waits = new PermitWaits(nowNanos - this.openedNanos - elapsedNanos(nowNanos), false, nowNanos);
-	}
-
-	public boolean isWaitingForPermit() {
-		PermitWaits known = this.waits;
-		return known != null && known.isWaiting;
-	}
-
-	/** Time until the deadline; negative once that has passed. */
-	public long nanosLeft(long nowNanos) {
-		return this.timeoutNanos - elapsedNanos(nowNanos);
-	}
-
-	/**
-	 * Moves the deadline to {@code nanos} from now, but never backwards, and at most to
-	 * {@code maxTotalNanos} after the start. An overdue or cancelled task is not
-	 * extended.
-	 * @return whether the task now has at least the requested time
-	 */
-	synchronized boolean extend(long nowNanos, long nanos, long maxTotalNanos) {
-		long elapsed = elapsedNanos(nowNanos);
-		long left = this.timeoutNanos - elapsed;
-		if (left <= 0 || this.cancelled) {
-			return false;
-		}
-		long granted = Math.max(left, Math.min(nanos, maxTotalNanos - elapsed));
-		this.timeoutNanos = elapsed + granted;
-		return granted >= nanos;
-	}
-
-	/**
-	 * Whether at least half of the time from the start to the deadline has passed. Only
-	 * then may a running record be cancelled for blocking its partition.
-	 */
-	public boolean isHalfOver(long nowNanos) {
-		return elapsedNanos(nowNanos) >= this.timeoutNanos / 2;
+	Cancellation(Attempt attempt) {
+		this.attempt = attempt;
 	}
 
 	/**
 	 * The calling thread starts the task. If the task is already cancelled, the thread is
 	 * interrupted at once.
 	 */
-	public void enter() {
+	void enter() {
 		Thread worker = Thread.currentThread();
 		this.runner = worker;
 		if (this.cancelled && RUNNER.compareAndSet(this, worker, null)) {
@@ -165,7 +86,7 @@ public abstract class Interruptible {
 	/**
 	 * The calling thread has finished the task. Clears its interrupt flag.
 	 */
-	public void leave() {
+	void leave() {
 		if (!RUNNER.compareAndSet(this, Thread.currentThread(), null)) {
 			while (this.runner == INTERRUPTING) {
 				Thread.onSpinWait();
@@ -200,7 +121,7 @@ public abstract class Interruptible {
 	 * Sets the action to run on cancellation.
 	 * @param action the action; runs once, or at once if the task is already cancelled
 	 */
-	public void onCancel(Runnable action) {
+	void onCancel(Runnable action) {
 		this.cancellation = action;
 		if (this.cancelled) {
 			runCancellation();
@@ -217,12 +138,9 @@ public abstract class Interruptible {
 		}
 		catch (RuntimeException ex) {
 			// The timer and consumer threads call this and must not fail.
-			LOGGER.warn("Could not cancel the asynchronous result of {}", this, ex);
+			LOGGER.warn("Could not cancel the asynchronous result of {}", this.attempt, ex);
 		}
 	}
-
-	/** Whether the next task of its key waits for the end of this one. */
-	public abstract boolean isOrdered();
 
 	/**
 	 * Cancels the task: sets the flag, interrupts the worker or postpones that, and runs
@@ -232,7 +150,7 @@ public abstract class Interruptible {
 		if (!this.cancelled) {
 			Thread running = worker();
 			this.isInterruptPostponed = running != null && running.isVirtual()
-					&& (isOrdered() || DatabaseWaits.isInDriver(running));
+					&& (this.attempt.isOrdered() || DatabaseWaits.isInDriver(running));
 		}
 		this.cancelled = true;
 		if (!this.isInterruptPostponed) {
@@ -286,17 +204,8 @@ public abstract class Interruptible {
 		return this.left ? List.of() : frames;
 	}
 
-	public boolean isCancelled() {
+	boolean isCancelled() {
 		return this.cancelled;
-	}
-
-	/**
-	 * The waits of a task for permits.
-	 *
-	 * @param totalNanos duration of those that have ended
-	 * @param sinceNanos when the last one began or ended
-	 */
-	private record PermitWaits(long totalNanos, boolean isWaiting, long sinceNanos) {
 	}
 
 }
