@@ -222,6 +222,7 @@ final class BatchWorkers<T> {
 	/** Returns the remaining time; zero or less if the wait is over. */
 	private long await(long nanos) {
 		try {
+			this.dispatcher.counts.show();
 			return this.tasksOrSlotsAvailable.awaitNanos(nanos);
 		}
 		catch (InterruptedException ex) {

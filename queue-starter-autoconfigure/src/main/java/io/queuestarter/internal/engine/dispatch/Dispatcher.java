@@ -61,7 +61,7 @@ public final class Dispatcher<T> {
 
 	private static final int MIN_PLAN_LENGTH = 8;
 
-	private static final int MAX_PLAN_LENGTH = 256;
+	private static final int MAX_PLAN_LENGTH = 512;
 
 	private final BriefLock lock = new BriefLock();
 
@@ -259,9 +259,7 @@ public final class Dispatcher<T> {
 				return;
 			}
 			if (this.keyOrdering == null) {
-				for (T task : added) {
-					this.lines.add(new Entry<>(task, queue, null), null);
-				}
+				this.lines.addAll(queue, added);
 			}
 			else {
 				this.keyOrdering.enter(queue, added);
@@ -306,7 +304,7 @@ public final class Dispatcher<T> {
 	 */
 	public void release(int slot) {
 		Slots.Slot<T> ended = this.slots.get(slot);
-		if (stepOrLock(Run.Caller.OTHER, ended) == null) {
+		if (stepOrLock(Run.Caller.OTHER, ended, true) == null) {
 			try {
 				free(ended);
 				signalFollowers();
@@ -325,7 +323,7 @@ public final class Dispatcher<T> {
 	 */
 	public void releaseKey(int slot, BooleanSupplier isStillOccupied) {
 		change(() -> {
-			Entry<T> entry = this.slots.get(slot).entry;
+			Entry<T> entry = this.slots.get(slot).entry();
 			if (entry != null && isStillOccupied.getAsBoolean() && this.keyOrdering != null) {
 				this.keyOrdering.freed(entry);
 				signalFollowers();
@@ -428,7 +426,7 @@ public final class Dispatcher<T> {
 		return () -> this.workers.tryStart(workersToStart);
 	}
 
-	/** Moves the waiting tasks whose {@linkplain Limit#kindOf kind} has changed. */
+	/** Moves the waiting tasks whose {@linkplain Limit.Sorting#kindOf kind} has changed. */
 	public void sortAgain() {
 		changeAndSignal(this.lines::sortAgain);
 	}
@@ -485,7 +483,7 @@ public final class Dispatcher<T> {
 	 * Number of tasks in regular queues that wait for a slot; may be slightly outdated.
 	 */
 	public int waiting() {
-		return withoutClaimed(this.counts.regular());
+		return withoutClaimed(this.counts.shown.regular);
 	}
 
 	/**
@@ -493,7 +491,7 @@ public final class Dispatcher<T> {
 	 * how far polling runs ahead; may be slightly outdated.
 	 */
 	public int buffered() {
-		return withoutClaimed(this.counts.buffered());
+		return withoutClaimed(this.counts.shown.buffered);
 	}
 
 	private int withoutClaimed(int tasks) {
@@ -506,12 +504,12 @@ public final class Dispatcher<T> {
 	 * {@code fresh-first}; may be slightly outdated.
 	 */
 	public int backlog() {
-		return withoutClaimed(this.counts.backlog());
+		return withoutClaimed(this.counts.shown.backlog);
 	}
 
 	/** Number of tasks that an obstacle has {@linkplain Obstacle#parks() parked}. */
 	public int parked() {
-		return this.counts.parked();
+		return this.counts.shown.parked;
 	}
 
 	/**
@@ -669,6 +667,7 @@ public final class Dispatcher<T> {
 	/** Releases the lock, and tells the consumer if there is room for more tasks. */
 	void unlock() {
 		boolean hasRoom = this.lock.getHoldCount() == 1 && this.counts.takeRoom();
+		this.counts.show();
 		this.lock.unlock();
 		if (hasRoom) {
 			this.lowMarkListener.run();
@@ -696,9 +695,9 @@ public final class Dispatcher<T> {
 	 * Takes a step of the open run, or else the lock. The caller must not hold the lock.
 	 * @return null if the caller holds the lock now
 	 */
-	Run.@Nullable Step<T> stepOrLock(Run.Caller caller, Slots.@Nullable Slot<T> ended) {
+	Run.@Nullable Step<T> stepOrLock(Run.Caller caller, Slots.@Nullable Slot<T> ended, boolean mayStep) {
 		Run<T> open = this.run;
-		Run.Step<T> step = (open != null) ? open.step(caller, ended) : null;
+		Run.Step<T> step = (open != null && mayStep) ? open.step(caller, ended) : null;
 		if (step == null) {
 			this.lock.lock();
 			// The last holder may have opened a new run. Otherwise each worker that has

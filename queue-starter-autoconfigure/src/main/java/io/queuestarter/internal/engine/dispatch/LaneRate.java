@@ -10,7 +10,7 @@ import io.queuestarter.internal.engine.gate.Obstacle;
  * The limit of a lane's starts per second. Several lanes may share its
  * {@link RateLimiter}.
  */
-final class LaneRate<T> implements Limit<T> {
+final class LaneRate<T> implements Limit.Counting<T> {
 
 	/** Volatile; null if tasks may start at any rate. */
 	volatile @Nullable RateLimiter<T> limiter;

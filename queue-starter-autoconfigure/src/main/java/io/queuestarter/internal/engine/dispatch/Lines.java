@@ -72,12 +72,37 @@ final class Lines<T> implements Usage {
 	 * @param place a task behind which it goes, if that is in the same line and queue
 	 */
 	void add(Entry<T> entry, @Nullable Entry<T> place) {
+		count(link(entry, place), 1);
+	}
+
+	/** Lets tasks without an order wait for a slot. Neighbours are counted together. */
+	void addAll(TaskQueue<T> queue, Collection<? extends T> tasks) {
+		LinePart<T> last = null;
+		int uncounted = 0;
+		try {
+			for (T task : tasks) {
+				LinePart<T> part = link(new Entry<>(task, queue, null), null);
+				if (last != null && part != last) {
+					count(last, uncounted);
+					uncounted = 0;
+				}
+				last = part;
+				uncounted++;
+			}
+		}
+		finally {
+			if (last != null) {
+				count(last, uncounted);
+			}
+		}
+	}
+
+	private LinePart<T> link(Entry<T> entry, @Nullable Entry<T> place) {
 		this.gate.queued(entry.task);
 		LinePart<T> part = partFor(entry);
 		entry.enter(part.line);
 		part.tasks.addAfter((place != null && place.chain == part.tasks) ? place : part.tasks.last, entry);
-		part.wasHeld |= part.line.isHeld();
-		count(part, 1);
+		return part;
 	}
 
 	private LinePart<T> partFor(Entry<T> entry) {
@@ -90,6 +115,7 @@ final class Lines<T> implements Usage {
 				ask(line);
 			}
 			part = line.parts.computeIfAbsent(entry.queue, (queue) -> new LinePart<>(line, queue));
+			part.wasHeld |= line.isHeld();
 			entry.queue.parts.add(part);
 			entry.queue.lastPart = part;
 		}
@@ -131,9 +157,13 @@ final class Lines<T> implements Usage {
 			return;
 		}
 		part.tasks.remove(entry);
-		count(part, -1);
+		removed(part, 1);
+	}
+
+	private void removed(LinePart<T> part, int tasks) {
+		count(part, -tasks);
 		if (!part.queue.paused && part.line.fillsBuffer()) {
-			this.counts.noteLeft(part.queue, 1);
+			this.counts.noteLeft(part.queue, tasks);
 		}
 		if (part.tasks.size == 0) {
 			part.line.parts.remove(part.queue);
@@ -251,6 +281,19 @@ final class Lines<T> implements Usage {
 		countSlot(entry.line(), 1, nowNanos);
 		remove(entry);
 		this.gate.started(entry.line().id, entry.task, part != null && part.wasHeld);
+	}
+
+	/** Takes tasks out of their lines that have run between two others, in their slot. */
+	void passed(List<Entry<T>> entries) {
+		for (int index = 0; index < entries.size();) {
+			LinePart<T> part = Objects.requireNonNull(entries.get(index).part());
+			int first = index;
+			this.turns.take(part);
+			while (index < entries.size() && entries.get(index).chain == part.tasks) {
+				part.tasks.remove(entries.get(index++));
+			}
+			removed(part, index - first);
+		}
 	}
 
 	/** Counts the slot that a task has given up. */

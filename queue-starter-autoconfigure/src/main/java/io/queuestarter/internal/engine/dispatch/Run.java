@@ -68,7 +68,7 @@ final class Run<T> {
 		}
 		finally {
 			if (step == null && ended != null) {
-				ended.entry = entry;
+				ended.put(entry);
 			}
 		}
 		Entry<T> started = (step != null) ? step.started : null;
@@ -76,7 +76,7 @@ final class Run<T> {
 			if (entry != null && step.isOfSameKey) {
 				started.enter(entry.line());
 			}
-			Objects.requireNonNull(step.slot).entry = started;
+			Objects.requireNonNull(step.slot).put(started);
 			this.dispatcher.workers.gate.callBegins();
 		}
 		return step;
@@ -175,6 +175,8 @@ final class Run<T> {
 		}
 		step.claimed++;
 		step.waiting--;
+		step.stretch = (step.ended != null) ? this.plan.stretch(step.claimed, step.occupied + 1) : null;
+		step.claimed += (step.stretch != null) ? step.stretch.size() : 0;
 		return tasks.get(index);
 	}
 
@@ -195,14 +197,18 @@ final class Run<T> {
 			step.previous.next = step;
 			step = step.previous;
 		}
+		int started = end.claimed;
 		for (step = step.next; step != null; step = step.next) {
 			apply(step);
+			if (step.stretch != null) {
+				started -= takeBack(step.stretch, Objects.requireNonNull(step.started), step.nanos);
+			}
 		}
 		this.dispatcher.slots.free = end.free;
 		this.dispatcher.slots.occupied = end.occupied;
 		this.dispatcher.workers.reserved = end.reserved;
 		this.dispatcher.workers.calls = end.calls;
-		return end.claimed;
+		return started;
 	}
 
 	private void apply(Step<T> step) {
@@ -217,6 +223,17 @@ final class Run<T> {
 		if (step.started != null) {
 			this.dispatcher.started(step.started, step.nanos);
 		}
+	}
+
+	/** Counts the tasks of a stretch that have begun, and returns the number of the others. */
+	private int takeBack(Stretch<T> stretch, Entry<T> first, long nanos) {
+		List<Entry<T>> begun = stretch.close();
+		if (!begun.isEmpty()) {
+			this.dispatcher.lines.passed(begun.subList(0, begun.size() - 1));
+			this.dispatcher.ended(first, nanos);
+			this.dispatcher.started(begun.getLast(), nanos);
+		}
+		return stretch.size() - begun.size();
 	}
 
 	/** Who takes a step. */
@@ -254,6 +271,9 @@ final class Run<T> {
 
 		/** The slot of the started task, or null. */
 		Slots.@Nullable Slot<T> slot;
+
+		/** The tasks that the caller may run after the started one, or null. */
+		@Nullable Stretch<T> stretch;
 
 		/** The workers that the caller must start. */
 		int workersToStart;
@@ -311,7 +331,7 @@ final class Run<T> {
 		}
 
 		private void free(Slots.Slot<T> own) {
-			own.entry = null;
+			own.put(null);
 			own.nextFree = this.free;
 			this.free = own;
 		}

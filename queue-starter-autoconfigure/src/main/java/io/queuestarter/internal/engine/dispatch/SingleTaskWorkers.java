@@ -22,36 +22,59 @@ final class SingleTaskWorkers<T> implements Runnable {
 	@Override
 	public void run() {
 		try (CallGate.Worker worker = this.dispatcher.workers.enter()) {
-			Slots.Slot<T> slot = next(Run.Caller.NEW_WORKER, null);
-			while (slot != null) {
-				boolean isFinished = runTask(slot);
-				worker.callReturned();
-				slot = next(Run.Caller.WORKER, isFinished ? slot : null);
+			Run.Caller caller = Run.Caller.NEW_WORKER;
+			Slots.Slot<T> ended = null;
+			boolean mayStep = true;
+			while (true) {
+				Run.Step<T> step = this.dispatcher.stepOrLock(caller, ended, mayStep);
+				Slots.Slot<T> slot = (step != null) ? step.slot : nextAndUnlock(caller, ended);
+				if (slot == null) {
+					return;
+				}
+				Stretch<T> stretch = (step != null) ? step.stretch : null;
+				boolean isFinished = runTasks(slot, stretch, worker);
+				caller = Run.Caller.WORKER;
+				ended = isFinished ? slot : null;
+				// Only the lock returns the rest of a stretch to its place.
+				mayStep = isFinished || stretch == null;
 			}
 		}
 	}
 
-	private boolean runTask(Slots.Slot<T> slot) {
+	/**
+	 * Runs the task of a slot, and then those of a stretch, as long as they succeed. Returns
+	 * false if the last continues asynchronously, and keeps the slot.
+	 */
+	private boolean runTasks(Slots.Slot<T> slot, @Nullable Stretch<T> stretch, CallGate.Worker worker) {
+		Entry<T> entry = slot.occupant();
+		while (true) {
+			boolean isFinished = runTask(entry.task, slot.number);
+			worker.callReturned();
+			entry = (isFinished && stretch != null && this.dispatcher.mayEndInRun(entry)) ? stretch.next() : null;
+			if (entry == null) {
+				return isFinished;
+			}
+			slot.put(entry);
+		}
+	}
+
+	private boolean runTask(T task, int slot) {
 		try {
-			return this.runner.run(slot.occupant().task, slot.number);
+			return this.runner.run(task, slot);
 		}
 		catch (Throwable ex) {
 			this.dispatcher.workers.callFailed();
-			this.dispatcher.release(slot.number);
+			this.dispatcher.release(slot);
 			throw ex;
 		}
 	}
 
 	/**
-	 * Frees a slot, and takes the next task.
+	 * Frees a slot, takes the next task, and releases the lock.
 	 * @param ended null if the worker has no slot, or its task keeps the slot
 	 * @return the slot of the next task, or null if the worker must end
 	 */
-	private Slots.@Nullable Slot<T> next(Run.Caller caller, Slots.@Nullable Slot<T> ended) {
-		Run.Step<T> step = this.dispatcher.stepOrLock(caller, ended);
-		if (step != null) {
-			return step.slot;
-		}
+	private Slots.@Nullable Slot<T> nextAndUnlock(Run.Caller caller, Slots.@Nullable Slot<T> ended) {
 		try {
 			this.dispatcher.workers.arrived(caller == Run.Caller.NEW_WORKER);
 			if (ended != null) {

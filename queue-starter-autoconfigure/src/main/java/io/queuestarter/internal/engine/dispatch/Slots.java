@@ -3,6 +3,7 @@ package io.queuestarter.internal.engine.dispatch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
 import org.jspecify.annotations.Nullable;
@@ -80,12 +81,12 @@ final class Slots<T> implements Limit<T> {
 		Slot<T> slot = Objects.requireNonNull(this.free);
 		this.free = slot.nextFree;
 		this.occupied++;
-		slot.entry = entry;
+		slot.put(entry);
 		return slot;
 	}
 
 	void free(Slot<T> slot) {
-		slot.entry = null;
+		slot.put(null);
 		slot.nextFree = this.free;
 		this.free = slot;
 		this.occupied--;
@@ -101,7 +102,7 @@ final class Slots<T> implements Limit<T> {
 	 */
 	void forEach(Consumer<? super T> visitor) {
 		for (Slot<T> slot : this.all) {
-			Entry<T> entry = slot.entry;
+			Entry<T> entry = slot.entry();
 			if (entry != null) {
 				visitor.accept(entry.task);
 			}
@@ -113,8 +114,8 @@ final class Slots<T> implements Limit<T> {
 
 		final int number;
 
-		/** Volatile; null while it is free. */
-		volatile @Nullable Entry<T> entry;
+		/** Null while it is free. */
+		private final AtomicReference<@Nullable Entry<T>> entry = new AtomicReference<>();
 
 		/** The free slot below this one. */
 		@Nullable Slot<T> nextFree;
@@ -123,8 +124,17 @@ final class Slots<T> implements Limit<T> {
 			this.number = number;
 		}
 
+		void put(@Nullable Entry<T> occupant) {
+			this.entry.setRelease(occupant);
+		}
+
+		/** Null while it is free. */
+		@Nullable Entry<T> entry() {
+			return this.entry.get();
+		}
+
 		Entry<T> occupant() {
-			Entry<T> current = this.entry;
+			Entry<T> current = entry();
 			if (current == null) {
 				throw new IllegalStateException("Slot " + this.number + " is already free");
 			}

@@ -159,8 +159,10 @@ final class Turns<T> {
 	/** Uses up the turn of a part, whose first task is about to leave it. */
 	void take(LinePart<T> part) {
 		Waiter<T> waiter = Objects.requireNonNull(part.waiter);
-		waiter.parts.remove(part);
-		waiter.parts.add(part);
+		if (part.next != null) {
+			waiter.parts.remove(part);
+			waiter.parts.add(part);
+		}
 		part.turn = this.number++;
 		waiter.served = part.turn;
 		if (this.isShared) {

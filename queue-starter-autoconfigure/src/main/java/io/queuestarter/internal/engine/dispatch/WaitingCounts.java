@@ -16,28 +16,29 @@ final class WaitingCounts {
 	/** Tasks in queues that yield. */
 	private int yielding;
 
-	/** Volatile; tasks in regular queues. */
-	private volatile int regular;
+	/** Tasks in regular queues. */
+	private int regular;
 
-	/** Volatile; tasks that count towards the common record buffer. */
-	private volatile int buffered;
+	/** Tasks that count towards the common record buffer. */
+	private int buffered;
 
-	/** Volatile; tasks that count towards the buffer of the backlog. */
-	private volatile int backlog;
+	/** Tasks that count towards the buffer of the backlog. */
+	private int backlog;
 
 	/**
-	 * Volatile; tasks that an obstacle has parked, whether or not their queue is paused.
+	 * Tasks that an obstacle has parked, whether or not their queue is paused.
 	 */
-	private volatile int parked;
+	private int parked;
 
 	private boolean hasRoom;
+
+	final Shown shown = new Shown();
 
 	WaitingCounts(int lowMark) {
 		this.lowMark = lowMark;
 	}
 
 	/** Counts added tasks of a part, or removed ones with a negative number. */
-	@SuppressWarnings("NonAtomicVolatileUpdate") // Only one thread writes at a time
 	void add(LinePart<?> part, int change) {
 		TaskQueue<?> queue = part.queue;
 		queue.size += change;
@@ -117,16 +118,25 @@ final class WaitingCounts {
 		return this.regular;
 	}
 
-	int buffered() {
-		return this.buffered;
+	/** Lets other threads see the counts. */
+	void show() {
+		this.shown.regular = this.regular;
+		this.shown.buffered = this.buffered;
+		this.shown.backlog = this.backlog;
+		this.shown.parked = this.parked;
 	}
 
-	int backlog() {
-		return this.backlog;
-	}
+	/** The counts when the lock was last released. Any thread may read them. */
+	static final class Shown {
 
-	int parked() {
-		return this.parked;
+		volatile int regular;
+
+		volatile int buffered;
+
+		volatile int backlog;
+
+		volatile int parked;
+
 	}
 
 }

@@ -12,16 +12,33 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Gate<T> {
 
-	/** Volatile; an array, because a loop over it allocates nothing. */
+	/** Volatile; arrays, because a loop over them allocates nothing. */
 	@SuppressWarnings("unchecked")
 	private volatile Limit<T>[] limits = new Limit[0];
 
+	@SuppressWarnings("unchecked")
+	private volatile Limit.Sorting<T>[] sorting = new Limit.Sorting[0];
+
+	@SuppressWarnings("unchecked")
+	private volatile Limit.Counting<T>[] counting = new Limit.Counting[0];
+
 	/** Adds a limit. If two give a record a kind, that of the earlier counts. */
 	public synchronized <L extends Limit<T>> L add(L limit) {
-		Limit<T>[] more = Arrays.copyOf(this.limits, this.limits.length + 1);
-		more[more.length - 1] = limit;
-		this.limits = more;
+		Limit<T> added = limit;
+		if (added instanceof Limit.Sorting<T> sorts) {
+			this.sorting = with(this.sorting, sorts);
+		}
+		if (added instanceof Limit.Counting<T> counts) {
+			this.counting = with(this.counting, counts);
+		}
+		this.limits = with(this.limits, added);
 		return limit;
+	}
+
+	private static <E> E[] with(E[] all, E added) {
+		E[] more = Arrays.copyOf(all, all.length + 1);
+		more[all.length] = added;
+		return more;
 	}
 
 	/** The least that any limit grants to a line; null if none objects. */
@@ -67,9 +84,9 @@ public final class Gate<T> {
 		return true;
 	}
 
-	/** See {@link Limit#kindOf}. */
+	/** See {@link Limit.Sorting#kindOf}. */
 	public @Nullable Object kindOf(T record) {
-		for (Limit<T> limit : this.limits) {
+		for (Limit.Sorting<T> limit : this.sorting) {
 			Object kind = limit.kindOf(record);
 			if (kind != null) {
 				return kind;
@@ -79,25 +96,25 @@ public final class Gate<T> {
 	}
 
 	public void queued(T record) {
-		for (Limit<T> limit : this.limits) {
+		for (Limit.Counting<T> limit : this.counting) {
 			limit.queued(record);
 		}
 	}
 
 	public void started(Line line, T record, boolean wasHeld) {
-		for (Limit<T> limit : this.limits) {
+		for (Limit.Counting<T> limit : this.counting) {
 			limit.started(line, record, wasHeld);
 		}
 	}
 
 	public void ended(Line line, T record) {
-		for (Limit<T> limit : this.limits) {
+		for (Limit.Counting<T> limit : this.counting) {
 			limit.ended(line, record);
 		}
 	}
 
 	public void refund(T record) {
-		for (Limit<T> limit : this.limits) {
+		for (Limit.Counting<T> limit : this.counting) {
 			limit.refund(record);
 		}
 	}

@@ -6,9 +6,7 @@ import org.jspecify.annotations.Nullable;
  * One reason to let fewer records start. A limit only delays: it never settles a record,
  * and never uses an attempt.
  * <p>
- * Its methods must be quick, and must take no lock. The two that grant starts, and
- * {@link #kindOf}, may be called by any thread at any time. The others are called under
- * the dispatcher's lock, in the order of their events.
+ * Its methods must be quick, and must take no lock. Any thread may call them at any time.
  * <p>
  * Each periodic check of a lane asks its limits again. If an answer must apply sooner,
  * call {@code Dispatcher.recheck} after it has changed.
@@ -36,15 +34,23 @@ public interface Limit<T> {
 		return Obstacle.SLOT;
 	}
 
+	/** A limit that tells records of one scope apart. */
+	interface Sorting<T> extends Limit<T> {
+
 	/**
 	 * Gives a record a line of its own kind, because this limit treats it differently
 	 * from the others of its scope. It is asked when the record begins to wait, and in
 	 * {@code Dispatcher.sortAgain}.
 	 * @return a constant, or {@code null} for an ordinary record
 	 */
-	default @Nullable Object kindOf(T record) {
-		return null;
+	@Nullable Object kindOf(T record);
+
 	}
+
+	/**
+	 * A limit that counts records. It hears of them under the dispatcher's lock, in the order of the events. It may miss those of a line to which all limits grant any number.
+	 */
+	interface Counting<T> extends Limit<T> {
 
 	/** A record begins to wait in a line. */
 	default void queued(T record) {
@@ -63,6 +69,8 @@ public interface Limit<T> {
 
 	/** A record that has got a slot does not run after all. */
 	default void refund(T record) {
+	}
+
 	}
 
 }

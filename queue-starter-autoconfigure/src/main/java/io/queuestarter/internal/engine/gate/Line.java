@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param scope their narrowest scope
  * @param kind what sets them apart from the other records of that scope, or {@code null};
- * see {@link Limit#kindOf}
+ * see {@link Limit.Sorting#kindOf}
  */
 public record Line(Scope scope, @Nullable Object kind) {
 }

@@ -43,6 +43,9 @@ public final class RecordJournal {
 
 	private final AtomicLong created = new AtomicLong();
 
+	/** Volatile; the block of the last event, which usually takes the next one, too. */
+	private volatile @Nullable JournalBlock lastBlock;
+
 	/** Volatile; set before the queue starts. */
 	private volatile Predicate<Delivery> attempts = (delivery) -> false;
 
@@ -107,7 +110,8 @@ public final class RecordJournal {
 	}
 
 	private @Nullable JournalBlock add(JournalBlock.Key key, long offset, long timestamp) {
-		JournalBlock block = this.blocks.get(key);
+		JournalBlock last = this.lastBlock;
+		JournalBlock block = (last != null && last.key().equals(key)) ? last : this.blocks.get(key);
 		// Repeats if take() has closed the block meanwhile.
 		while (block == null || !block.add(offset, timestamp)) {
 			if (this.blocks.size() >= MAX_BLOCKS) {
@@ -115,6 +119,9 @@ public final class RecordJournal {
 			}
 			block = this.blocks.computeIfAbsent(key,
 					(absent) -> new JournalBlock(absent, this.created.incrementAndGet()));
+		}
+		if (block != last) {
+			this.lastBlock = block;
 		}
 		return block;
 	}

@@ -27,7 +27,7 @@ import io.queuestarter.internal.engine.outage.OutagePause;
  * busy service does not slow the rest of the lane. A limit falls with refusals, rises
  * with successes, and ends a minute after the last refusal. <em>Thread-safe.</em>
  */
-public final class BusyScopes implements Limit<Delivery> {
+public final class BusyScopes implements Limit.Sorting<Delivery> {
 
 	/**
 	 * After so many refusals in a row, a scope makes only one call a second, as a trial.

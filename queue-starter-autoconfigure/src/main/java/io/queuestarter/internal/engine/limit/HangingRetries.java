@@ -22,7 +22,7 @@ import io.queuestarter.internal.engine.gate.Usage;
  * Records that have long held their key share that quarter, because their number can grow
  * for days. <em>Thread-safe.</em>
  */
-public final class HangingRetries implements Limit<Delivery> {
+public final class HangingRetries implements Limit.Sorting<Delivery> {
 
 	private static final Object MAY_HANG = new Object();
 

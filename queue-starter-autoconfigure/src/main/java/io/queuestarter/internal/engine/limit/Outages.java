@@ -30,7 +30,7 @@ import io.queuestarter.internal.engine.outage.OutagePause;
  * one start a second to a record that it chooses as the <em>trial</em>, to find out
  * whether the service is back. <em>Thread-safe.</em>
  */
-public final class Outages implements Limit<Delivery> {
+public final class Outages implements Limit.Sorting<Delivery>, Limit.Counting<Delivery> {
 
 	private static final Grant NONE = new Grant(0, Obstacle.OUTAGE);
 

@@ -17,7 +17,7 @@ import io.queuestarter.internal.engine.gate.Obstacle;
  * have moved from there to another topic, or wait in the task queue of the retries.
  * <em>Thread-safe.</em>
  */
-public final class PartitionPauses implements Limit<Delivery> {
+public final class PartitionPauses implements Limit.Sorting<Delivery> {
 
 	private static final Object PAUSED = new Object();
 

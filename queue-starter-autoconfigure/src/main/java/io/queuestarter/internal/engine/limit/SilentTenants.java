@@ -28,7 +28,7 @@ import io.queuestarter.internal.engine.gate.Usage;
  * The dispatcher's reserve cannot do this. It is for tenants that were recently active,
  * and a tenant that has just begun to hang is small enough to take it.
  */
-public final class SilentTenants<T> implements Limit<T> {
+public final class SilentTenants<T> implements Limit.Counting<T> {
 
 	/** Below this limit no slot is kept, because even one would be a large part. */
 	private static final int MIN_LIMIT = 4;

@@ -266,7 +266,10 @@ public final class OutagePause {
 	 * @param ofTenant its tenant, if that may have a service of its own
 	 */
 	void succeeded(@Nullable String ofTenant, long startedNanos, long nowNanos) {
-		this.lastUsed = nowNanos;
+		// Workers would otherwise compete for this field at each success.
+		if (nowNanos - this.lastUsed > TRIAL_SLACK_NANOS) {
+			this.lastUsed = nowNanos;
+		}
 		this.withoutSuccess.reset();
 		if (this.quietUntilNanos != null) {
 			this.quietUntilNanos = null;

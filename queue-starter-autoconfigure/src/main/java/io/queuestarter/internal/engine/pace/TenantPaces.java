@@ -21,7 +21,7 @@ import io.queuestarter.internal.engine.ledger.Digests;
  * and for their {@link TenantDelays}. Held records stay queued, so they take neither a
  * slot nor an attempt. <em>Thread-safe.</em>
  */
-public final class TenantPaces implements Limit<Delivery> {
+public final class TenantPaces implements Limit.Counting<Delivery> {
 
 	private final String header;
 

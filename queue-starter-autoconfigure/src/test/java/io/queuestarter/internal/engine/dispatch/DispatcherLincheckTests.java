@@ -1,5 +1,6 @@
 package io.queuestarter.internal.engine.dispatch;
 
+import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -8,11 +9,16 @@ import org.jetbrains.lincheck.datastructures.Validate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+import io.queuestarter.internal.engine.gate.Grant;
+import io.queuestarter.internal.engine.gate.Limit;
+import io.queuestarter.internal.engine.gate.Line;
+import io.queuestarter.internal.engine.gate.Obstacle;
+import io.queuestarter.internal.engine.gate.Scope;
 import io.queuestarter.testkit.Interleavings;
 import io.queuestarter.testkit.Variant;
 
 /**
- * Tasks are submitted while workers come and go and a slot is given back: whatever the
+ * Tasks are submitted while workers come and go, a slot is given back, and a limit closes and opens their line. Workers pass the lock by where they can. Whatever the
  * schedule, each task runs once, and none is left without a worker.
  */
 @Tag("lincheck")
@@ -43,11 +49,22 @@ class DispatcherLincheckTests {
 		private final Dispatcher<Integer> dispatcher = new Dispatcher<>(2, 0, this.workers::add, this::run, () -> {
 		});
 
+		private volatile boolean isClosed;
+
 		private final TaskQueue<Integer> first = withOneSlotOccupied();
 
 		private final TaskQueue<Integer> second = this.dispatcher.openSecondary(Integer.MAX_VALUE);
 
 		private TaskQueue<Integer> withOneSlotOccupied() {
+			this.dispatcher.allowRuns((task) -> true);
+			this.dispatcher.gate().add(new Limit<>() {
+
+				@Override
+				public Grant grant(Line line) {
+					return Operations.this.isClosed ? new Grant(0, Obstacle.SCOPE_PAUSE) : null;
+				}
+
+			});
 			TaskQueue<Integer> queue = this.dispatcher.open(0);
 			queue.submit(0);
 			startedWorkerRuns();
@@ -82,6 +99,14 @@ class DispatcherLincheckTests {
 		@Operation(runOnce = true)
 		public void release() {
 			this.dispatcher.release(0);
+		}
+
+		@Operation(nonParallelGroup = "operator")
+		public void closeAndOpen() {
+			for (boolean closes : List.of(true, false)) {
+				this.isClosed = closes;
+				this.dispatcher.recheck(Scope.LANE);
+			}
 		}
 
 		@Validate

@@ -80,6 +80,7 @@ class KeyOrderingLincheckTests {
 		abstract Dispatcher<Task> dispatcher();
 
 		private TaskQueue<Task> withThreeTasks() {
+			this.dispatcher.allowRuns((task) -> task.over);
 			TaskQueue<Task> first = this.dispatcher.open(0);
 			for (int i = 0; i < 3; i++) {
 				submit(first);

@@ -148,7 +148,7 @@ class RunTests {
 		submitAndWork();
 
 		assertThat(inFlight).as("the timeout finds it").containsExactly(SPECIAL);
-		assertThat(this.ran).isEqualTo(all());
+		assertThat(this.ran).containsExactlyInAnyOrderElementsOf(all());
 	}
 
 	@ParameterizedTest

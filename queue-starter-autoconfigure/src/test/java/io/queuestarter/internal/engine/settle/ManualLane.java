@@ -87,6 +87,9 @@ final class ManualLane implements CopyWriter {
 
 	final Settler settler;
 
+	/** How often a record has got a slot, whether or not it has run. */
+	int slotsGiven;
+
 	Consumer<Throwable> onFatalError = (error) -> {
 		throw new AssertionError("The queue has stopped", error);
 	};
@@ -110,6 +113,7 @@ final class ManualLane implements CopyWriter {
 		DeliveryOrder order = DeliveryOrder.of(has(Option.ORDERED) ? Ordering.KEY : Ordering.UNORDERED);
 		this.dispatcher = new Dispatcher<>(slots, 0, Runnable::run, this::run, () -> {
 		}, order, null, new Scoping<>(Delivery::scope, has(Option.TENANTS), () -> 0));
+		this.dispatcher.allowRuns(Delivery::isSettled);
 		this.circuits = new Circuits(
 				new OutageSettings("orders", "provider", null, !has(Option.NO_PAUSES), true, false, false, true),
 				CircuitBreakerRegistry.ofDefaults(), null, this.clock);
@@ -250,6 +254,7 @@ final class ManualLane implements CopyWriter {
 	}
 
 	private boolean run(Delivery delivery, int slot) {
+		this.slotsGiven++;
 		Circuit circuit = this.startCheck.admit(delivery);
 		if (circuit == null) {
 			return true;

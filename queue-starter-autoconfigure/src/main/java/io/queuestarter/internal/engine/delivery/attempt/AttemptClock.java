@@ -16,8 +16,10 @@ public final class AttemptClock {
 
 	private final long openedNanos;
 
-	/** How long the attempt may run. Volatile; only grows. */
-	private volatile long timeoutNanos;
+	private final long timeoutNanos;
+
+	/** Volatile; what the handler has added to the timeout. It only grows. */
+	private volatile long extensionNanos;
 
 	/**
 	 * Volatile; null until the attempt first waits for a permit. Written by the worker.
@@ -98,7 +100,7 @@ public final class AttemptClock {
 
 	/** Time until the deadline; negative once that has passed. */
 	public long nanosLeft(long nowNanos) {
-		return this.timeoutNanos - elapsedNanos(nowNanos);
+		return this.timeoutNanos + this.extensionNanos - elapsedNanos(nowNanos);
 	}
 
 	/**
@@ -122,12 +124,12 @@ public final class AttemptClock {
 	 */
 	synchronized boolean extend(long nanos) {
 		long elapsed = elapsedNanos(this.time.nanoTime());
-		long left = this.timeoutNanos - elapsed;
+		long left = this.timeoutNanos + this.extensionNanos - elapsed;
 		if (left <= 0) {
 			return false;
 		}
 		long granted = Math.max(left, Math.min(nanos, this.maxTimeout.toNanos() - elapsed));
-		this.timeoutNanos = elapsed + granted;
+		this.extensionNanos = elapsed + granted - this.timeoutNanos;
 		return granted >= nanos;
 	}
 
@@ -136,7 +138,7 @@ public final class AttemptClock {
 	 * then may a running record be cancelled for blocking its partition.
 	 */
 	public boolean isHalfOver(long nowNanos) {
-		return elapsedNanos(nowNanos) >= this.timeoutNanos / 2;
+		return elapsedNanos(nowNanos) >= (this.timeoutNanos + this.extensionNanos) / 2;
 	}
 
 	/**

@@ -1,5 +1,7 @@
 package io.queuestarter.internal.engine.delivery.attempt;
 
+import java.util.Objects;
+
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
@@ -11,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 public final class AttemptTrace {
 
 	/** Volatile; set by the worker before the handler is called. */
-	private volatile AttemptScope scope = AttemptScope.NONE;
+	private volatile @Nullable AttemptScope scope;
 
 	/** Volatile; set once, by the deciding thread. */
 	private volatile @Nullable AttemptOutcome outcome;
@@ -46,7 +48,7 @@ public final class AttemptTrace {
 	public void concluded(AttemptOutcome attemptOutcome, @Nullable Throwable error) {
 		if (this.outcome == null) {
 			this.outcome = attemptOutcome;
-			this.scope.concluded(attemptOutcome, error);
+			scope().concluded(attemptOutcome, error);
 		}
 	}
 
@@ -76,7 +78,7 @@ public final class AttemptTrace {
 	}
 
 	AttemptScope scope() {
-		return this.scope;
+		return Objects.requireNonNullElse(this.scope, AttemptScope.NONE);
 	}
 
 	boolean hasEndedWithoutSuccess() {
