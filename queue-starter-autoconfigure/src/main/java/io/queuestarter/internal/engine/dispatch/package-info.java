@@ -1,6 +1,6 @@
 /**
- * Schedules tasks on worker threads: limits the tasks in flight, orders them by key and
- * lets partitions take turns. Pure Java.
+ * Schedules tasks on worker threads: orders them by key, asks the gate, and lets scopes
+ * and partitions take turns. Pure Java.
  */
 @NullMarked
 package io.queuestarter.internal.engine.dispatch;

@@ -191,7 +191,7 @@ public final class Outages implements Limit.Sorting<Delivery>, Limit.Counting<De
 		this.trials.entrySet().removeIf((trial) -> !trial.getValue().isOpen(trial.getKey()));
 		this.closing.forEach((pause, order) -> {
 			openIfEnded(pause);
-			if (pause.isPaused() && pause.isTrialDue() && !hasTrialInTurn(pause)) {
+			if (pause.isPaused() && pause.isTrialDue() && !this.dispatcher.isPaused() && !hasTrialInTurn(pause)) {
 				List<Entry<Delivery>> waiting = closedBy(pause, false).stream()
 					.filter((entry) -> entry.task().state() == DeliveryState.QUEUED)
 					.toList();
