@@ -16,7 +16,9 @@ import org.jspecify.annotations.Nullable;
 public interface QueueCircuitKey {
 
 	/**
-	 * Returns the circuit breaker key of a record. The consumer thread calls it for each record that it reads, so it must be fast and must not wait. If it throws, the record has no key.
+	 * Returns the circuit breaker key of a record. The consumer thread calls it for each
+	 * record that it reads, so it must be fast and must not wait. If it throws, the
+	 * record has no key.
 	 * @param queue id of the queue
 	 * @param record the record as polled
 	 * @return the key, or {@code null} for the queue's common circuit breaker; after 100

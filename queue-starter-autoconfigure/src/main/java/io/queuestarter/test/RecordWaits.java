@@ -114,7 +114,7 @@ final class RecordWaits {
 	/** The reasons for operators do not tell the holds of a tenant apart. */
 	private static String awaitedBy(Delivery delivery, Queue queue) {
 		WaitReason reason = OpenRecord.waitOf(delivery);
-		if (reason != WaitReason.TENANT && !delivery.waits().isHeldForTenant()) {
+		if (reason != WaitReason.TENANT && !delivery.waits().isHeld()) {
 			return (reason != null) ? reason.text() : "the result of its handler";
 		}
 		TenantPace pace = queue.engines().get(delivery.context().index()).paceOf(delivery.tenant());

@@ -95,9 +95,8 @@ record HeldBacklogs(Queue queue, Expiries expiries, @Nullable DeliveryOrder orde
 		return switch (record.waitsFor()) {
 			case RATE -> true;
 			case OUTAGE, RETRY, RETRY_AFTER -> this.order == null;
-			case SLOT, TENANT ->
-				(this.order == null && record.range().role().holdsCopies()) || record.waits().isHeldForTenant();
-			case PAUSE -> record.waits().isHeldForTenant();
+			case SLOT, TENANT -> (this.order == null && record.range().role().holdsCopies()) || record.waits().isHeld();
+			case PAUSE -> record.waits().isHeld();
 			case null, default -> false;
 		};
 	}
@@ -113,7 +112,7 @@ record HeldBacklogs(Queue queue, Expiries expiries, @Nullable DeliveryOrder orde
 	 */
 	private Duration heldFor(Delivery record) {
 		boolean mayRunSoon = record.waitsFor() == WaitReason.SLOT
-				|| (record.waitsFor() == WaitReason.RATE && !record.waits().isHeldForTenant());
+				|| (record.waitsFor() == WaitReason.RATE && !record.waits().isHeld());
 		return (record.range().role().holdsCopies() && record.polled().timestamp() >= 0 && !mayRunSoon)
 				? Duration.between(Instant.ofEpochMilli(record.polled().timestamp()), this.queue.time().brokerNow())
 				: Duration.ofNanos(this.queue.time().nanoTime() - record.polled().admittedNanos());

@@ -73,13 +73,13 @@ public record Lane(Dispatcher<Delivery> dispatcher, Circuits circuits, ParkedRec
 	/** Sets cost and scope of a record that was just polled. */
 	void readHeaders(Delivery delivery, ConsumerRecord<byte[], byte[]> record) {
 		if (this.costs != null && delivery.context().isServed()) {
-			delivery.setCost(this.costs.of(record));
+			delivery.polled().setCost(this.costs.of(record));
 		}
 		if (this.sharingHeader != null) {
-			delivery.tenant(tenantOf(record), this.hasTenants);
+			delivery.polled().tenant(tenantOf(record), this.hasTenants);
 		}
 		if (delivery.context().isServed()) {
-			delivery.circuitKey(this.circuits.of(record).key());
+			delivery.polled().circuitKey(this.circuits.of(record).key());
 		}
 	}
 

@@ -107,7 +107,7 @@ public final class MaxAgeRule implements RecordHolder {
 	static @Nullable AdmissionDecision check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
 		MaxAgeRule rule = lane.maxAge();
 		if (rule == null || !rule.isTooOld(delivery, record) || lane.dispatcher().isPaused()
-				|| delivery.waits().isTenantPaused() || lane.parkedRecords().isPaused(delivery.source())
+				|| delivery.waits().isScopePaused() || lane.parkedRecords().isPaused(delivery.source())
 				|| delivery.waits().isWithFormerOwner() || mustEndInTurn(delivery)) {
 			return null;
 		}

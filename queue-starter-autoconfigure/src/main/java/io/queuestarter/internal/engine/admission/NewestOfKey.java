@@ -49,7 +49,7 @@ public record NewestOfKey(Outcomes outcomes) implements Superseding<Delivery> {
 	@Override
 	public @Nullable Object scopeOf(Delivery delivery) {
 		Object key = delivery.polled().orderKey();
-		return (key != null && !DeliveryOrder.isBlank(key)) ? delivery.waitingTenant() : null;
+		return (key != null && !DeliveryOrder.isBlank(key)) ? delivery.polled().waitingTenant() : null;
 	}
 
 	@Override

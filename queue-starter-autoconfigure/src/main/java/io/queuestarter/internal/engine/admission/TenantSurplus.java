@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 
 import org.jspecify.annotations.Nullable;
 
@@ -46,7 +47,7 @@ public final class TenantSurplus {
 	/**
 	 * Number of unfinished records in source partitions, for each tenant that has any.
 	 */
-	private final Map<String, Integer> unfinished = new ConcurrentHashMap<>();
+	private final Map<String, AtomicInteger> unfinished = new ConcurrentHashMap<>();
 
 	/**
 	 * Unfinished records that one tenant may have. Volatile, because operators can change
@@ -93,8 +94,17 @@ public final class TenantSurplus {
 	/** Counts a record that stays in its partition, until it is finished. */
 	void count(Delivery delivery) {
 		String tenant = delivery.tenant();
-		this.unfinished.merge(tenant, 1, Integer::sum);
-		delivery.onEnd(() -> this.unfinished.computeIfPresent(tenant, (key, count) -> (count > 1) ? count - 1 : null));
+		AtomicInteger count = this.unfinished.compute(tenant, (same, known) -> {
+			AtomicInteger counted = Objects.requireNonNullElseGet(known, AtomicInteger::new);
+			counted.incrementAndGet();
+			return counted;
+		});
+		// Only the last record of a tenant takes the map's lock.
+		delivery.onEnd(() -> {
+			if (count.decrementAndGet() == 0) {
+				this.unfinished.computeIfPresent(tenant, (same, known) -> (known.get() > 0) ? known : null);
+			}
+		});
 	}
 
 	public boolean isBufferCrowded() {
@@ -162,7 +172,8 @@ public final class TenantSurplus {
 	}
 
 	private int recordsWith(Delivery delivery, boolean isCounted) {
-		return this.unfinished.getOrDefault(delivery.tenant(), 0) + (isCounted ? 0 : 1);
+		AtomicInteger count = this.unfinished.get(delivery.tenant());
+		return ((count != null) ? count.get() : 0) + (isCounted ? 0 : 1);
 	}
 
 	private boolean isNearlyFull(Delivery delivery) {

@@ -289,7 +289,7 @@ final class MarkedRunPhase extends CrashSearchPhase {
 		// A held tenant must not keep the mark. If its record crashes the process later,
 		// that record is the tenant's first for the next owner.
 		return (reason == WaitReason.SLOT || reason == WaitReason.RATE || reason == WaitReason.TENANT
-				|| reason == WaitReason.PAUSE) && !delivery.waits().isHeldForTenant();
+				|| reason == WaitReason.PAUSE) && !delivery.waits().isHeld();
 	}
 
 	private long shortIntervalNanos() {

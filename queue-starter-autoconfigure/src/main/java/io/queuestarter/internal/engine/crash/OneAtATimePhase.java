@@ -215,7 +215,7 @@ final class OneAtATimePhase extends CrashSearchPhase {
 		// A record that waits for its key does not count, because the earlier record of
 		// that key may be a suspect that must be chosen first.
 		return state == DeliveryState.IN_FLIGHT || state == DeliveryState.DECIDING || (delivery.waits().isQueued()
-				&& reason != WaitReason.PAUSE && reason != WaitReason.KEY && !delivery.waits().isHeldForTenant());
+				&& reason != WaitReason.PAUSE && reason != WaitReason.KEY && !delivery.waits().isHeld());
 	}
 
 	/**
@@ -224,8 +224,8 @@ final class OneAtATimePhase extends CrashSearchPhase {
 	 */
 	private boolean isPaused(long nowNanos) {
 		return nowNanos - this.busyNanos >= this.host.commitNanos() && this.suspects.first((offset) -> true) == null
-				&& this.partition.hasAny(
-						(delivery) -> delivery.waitsFor() == WaitReason.PAUSE && !delivery.waits().isHeldForTenant());
+				&& this.partition
+					.hasAny((delivery) -> delivery.waitsFor() == WaitReason.PAUSE && !delivery.waits().isHeld());
 	}
 
 	/**

@@ -127,7 +127,7 @@ public final class BacklogWatch {
 		 */
 		public boolean isFailing() {
 			Delivery first = first();
-			return first.hasFailed() || first.waits().isHeldForTenant() || first.waits().isParkedFor(WaitReason.OUTAGE)
+			return first.hasFailed() || first.waits().isHeld() || first.waits().isParkedFor(WaitReason.OUTAGE)
 					|| first.waits().isParkedFor(WaitReason.CALL) || first.waits().isParkedFor(WaitReason.RETRY_AFTER);
 		}
 

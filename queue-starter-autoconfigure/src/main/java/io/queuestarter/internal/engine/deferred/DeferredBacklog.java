@@ -115,8 +115,8 @@ public final class DeferredBacklog extends BacklogInLog {
 			ended++;
 			first = first();
 		}
-		this.isUntried = this.isUntried && ((first == null)
-				|| !(first.hasFailed() || first.waits().isParked() || first.waits().isHeldForTenant()));
+		this.isUntried = this.isUntried
+				&& ((first == null) || !(first.hasFailed() || first.waits().isParked() || first.waits().isHeld()));
 		if (isReadToEnd()) {
 			this.awaited.dispatchAll();
 		}

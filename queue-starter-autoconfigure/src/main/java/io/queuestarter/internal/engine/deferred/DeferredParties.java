@@ -270,7 +270,7 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 
 	/** Whether a record waits for its tenant, which may take hours. */
 	private static boolean isStalled(Delivery delivery) {
-		return delivery.waits().isParkedFor(WaitReason.OUTAGE) || delivery.waits().isHeldForTenant();
+		return delivery.waits().isParkedFor(WaitReason.OUTAGE) || delivery.waits().isHeld();
 	}
 
 	private boolean hasSpaceFor(long digest, long waiting) {

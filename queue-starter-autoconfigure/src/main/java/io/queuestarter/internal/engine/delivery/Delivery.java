@@ -15,7 +15,6 @@ import io.queuestarter.internal.engine.delivery.attempt.AttemptResultListener;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
 import io.queuestarter.internal.engine.gate.Scope;
-import io.queuestarter.internal.engine.ledger.Digests;
 import io.queuestarter.internal.engine.outage.Circuit;
 
 /**
@@ -105,15 +104,6 @@ public final class Delivery {
 	/** Volatile; written under this object's lock. */
 	private volatile @Nullable FilterMarks filters;
 
-	/** Set once by the consumer thread, before the delivery is dispatched. */
-	private Scope scope = Scope.LANE;
-
-	/** Set once, before the delivery is dispatched. */
-	private float cost;
-
-	/** Set with the tenant. */
-	private boolean waitsByTenant;
-
 	/** Set before the first attempt starts. */
 	private long startNumber;
 
@@ -202,7 +192,7 @@ public final class Delivery {
 		return (this.state instanceof RecordState.InFlight || isEnded()) ? null : waits().waitsFor();
 	}
 
-	// What admission has found
+	// What most callers need of the polled record
 
 	/**
 	 * The span of offsets that tracks the record, in the partition from which it was
@@ -235,26 +225,9 @@ public final class Delivery {
 		return this.polled.record();
 	}
 
-	/**
-	 * Sets the tenant. Must be called before the record is dispatched.
-	 * @param waitsByTenant whether the records of each tenant are dropped and fetched
-	 * again separately; otherwise tenants only share the slots
-	 */
-	public void tenant(String name, boolean waitsByTenant) {
-		this.waitsByTenant = waitsByTenant;
-		this.scope = new Scope(this.scope.key(), Digests.ifLong(name));
-	}
-
-	/** Sets the circuit key. Must be called before the record is dispatched. */
-	public void circuitKey(@Nullable String key) {
-		if (key != null) {
-			this.scope = new Scope(key, this.scope.tenant());
-		}
-	}
-
 	/** Its narrowest scope. */
 	public Scope scope() {
-		return this.scope;
+		return this.polled.scope;
 	}
 
 	/**
@@ -262,31 +235,12 @@ public final class Delivery {
 	 * @return its name; empty if it has none
 	 */
 	public String tenant() {
-		return this.scope.name();
+		return this.polled.scope.name();
 	}
 
 	/** Tenant of the record, or null if its lane has no header that names tenants. */
 	public @Nullable String tenantOrNull() {
-		return this.scope.tenant();
-	}
-
-	/**
-	 * Tenant with whose records this one is dropped and fetched again.
-	 * @return the tenant, or an empty text if tenants only share the slots
-	 */
-	public String waitingTenant() {
-		return this.waitsByTenant ? tenant() : "";
-	}
-
-	/**
-	 * What each attempt counts towards {@code dispatch.rate.cost}; 0 without that limit.
-	 */
-	public float cost() {
-		return this.cost;
-	}
-
-	public void setCost(float cost) {
-		this.cost = cost;
+		return this.polled.scope.tenant();
 	}
 
 	private void startedFirst(long number, long nowNanos) {

@@ -51,6 +51,12 @@ public final class FailedAttempts {
 
 	private int retries;
 
+	/**
+	 * Volatile; whether a failure has looked like an outage, even one that is not
+	 * counted.
+	 */
+	private volatile boolean hasMetOutage;
+
 	private boolean hasTimedOut;
 
 	private boolean wasThrottled;
@@ -308,6 +314,16 @@ public final class FailedAttempts {
 	/** Whether any failure was counted. Failures while the queue was paused are not. */
 	public boolean isCounted() {
 		return this.faults + this.outages > 0;
+	}
+
+	/** Notes a failure that looks like an outage. */
+	public void metOutage() {
+		this.hasMetOutage = true;
+	}
+
+	/** Like {@link #hasOutage()}, but also for attempts that did not count. */
+	public boolean hasMetOutage() {
+		return this.hasMetOutage || hasOutage();
 	}
 
 	/**

@@ -14,12 +14,14 @@ import io.queuestarter.internal.engine.delivery.headers.HeaderHistory;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
+import io.queuestarter.internal.engine.gate.Scope;
+import io.queuestarter.internal.engine.ledger.Digests;
 
 /**
- * The record of a {@link Delivery} as it was polled: its position, origin and content.
- * The content is the {@code ConsumerRecord}. To save memory, it can be dropped while the
- * record waits, and is fetched from Kafka again before the record runs. All other values
- * stay available meanwhile. <em>Thread-safe.</em>
+ * The record of a {@link Delivery} as it was polled: its position, origin, scope and
+ * content. The content is the {@code ConsumerRecord}. To save memory, it can be dropped
+ * while the record waits, and is fetched from Kafka again before the record runs. All
+ * other values stay available meanwhile. <em>Thread-safe.</em>
  */
 /*
  * The record counts against the byte limits of its partition and queue exactly while the
@@ -58,6 +60,15 @@ public final class PolledRecord {
 
 	/** Computed on first use; threads that race compute equal values. */
 	private @Nullable Object orderKey;
+
+	/** Set once by the consumer thread, before the delivery is dispatched. */
+	Scope scope = Scope.LANE;
+
+	/** Set once, before the delivery is dispatched. */
+	private float cost;
+
+	/** Set with the tenant. */
+	private boolean waitsByTenant;
 
 	/** Volatile; set before the content is dropped. */
 	private volatile boolean hadSchedule;
@@ -241,6 +252,42 @@ public final class PolledRecord {
 	/** When the record was polled, in {@link TimeSource#nanoTime()}. */
 	public long admittedNanos() {
 		return this.admittedNanos;
+	}
+
+	/**
+	 * Sets the tenant. Must be called before the record is dispatched.
+	 * @param waitsByTenant whether the records of each tenant are dropped and fetched
+	 * again separately; otherwise tenants only share the slots
+	 */
+	public void tenant(String name, boolean waitsByTenant) {
+		this.waitsByTenant = waitsByTenant;
+		this.scope = new Scope(this.scope.key(), Digests.ifLong(name));
+	}
+
+	/** Sets the circuit key. Must be called before the record is dispatched. */
+	public void circuitKey(@Nullable String key) {
+		if (key != null) {
+			this.scope = new Scope(key, this.scope.tenant());
+		}
+	}
+
+	/**
+	 * Tenant with whose records this one is dropped and fetched again.
+	 * @return the tenant, or an empty text if tenants only share the slots
+	 */
+	public String waitingTenant() {
+		return this.waitsByTenant ? this.scope.name() : "";
+	}
+
+	/**
+	 * What each attempt counts towards {@code dispatch.rate.cost}; 0 without that limit.
+	 */
+	public float cost() {
+		return this.cost;
+	}
+
+	public void setCost(float cost) {
+		this.cost = cost;
 	}
 
 }

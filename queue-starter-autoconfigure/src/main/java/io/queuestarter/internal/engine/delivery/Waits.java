@@ -19,7 +19,7 @@ import io.queuestarter.internal.engine.gate.Obstacle;
  * <p>
  * A record is <em>parked</em> while no free slot would start it. It then waits either
  * outside the dispatcher, as for its retry, or in a line that the gate has closed, as in
- * an outage. It is <em>held</em> while the pace of its tenant closes its line.
+ * an outage. It is <em>held</em> while the pace of its scope closes its line.
  */
 public final class Waits {
 
@@ -156,27 +156,27 @@ public final class Waits {
 	}
 
 	/**
-	 * Whether it waits only because its tenant is paused, has used up its rate, or is
+	 * Whether it waits only because its scope is paused, has used up its rate, or is
 	 * busy. That may last for hours, while other records run.
 	 */
-	public boolean isHeldForTenant() {
+	public boolean isHeld() {
 		Obstacle closed = closedInTurn();
 		return closed != null && closed.holds()
 				&& Objects.requireNonNull(this.delivery.queue()).obstacle(this.delivery) == closed;
 	}
 
-	/** Whether an operator has paused its tenant, or that tenant's rate is zero. */
-	public boolean isTenantPaused() {
+	/** Whether an operator has paused its scope, or that scope's rate is zero. */
+	public boolean isScopePaused() {
 		return closedBy() == Obstacle.SCOPE_PAUSE;
 	}
 
-	/** Notes that its tenant was held while it waited for a slot. */
+	/** Notes that its scope was held while it waited for a slot. */
 	public void noteHold() {
 		this.wasHeld = true;
 	}
 
 	/**
-	 * Ends the wait that began when it was queued. If its tenant was held meanwhile, that
+	 * Ends the wait that began when it was queued. If its scope was held meanwhile, that
 	 * wait does not count as time in which it has been failing. Only the thread that
 	 * decides about the record may call this.
 	 * @param endNanos when the wait has ended

@@ -134,17 +134,17 @@ final class BatchWorkers<T> {
 		List<TaskInSlot<T>> batch = new ArrayList<>();
 		boolean lingers = false;
 		try {
-			this.dispatcher.lock();
+			this.dispatcher.lock.lock();
 			try {
 				this.dispatcher.workers.arrived(isNew);
-				ended.forEach((run) -> this.dispatcher.free(this.dispatcher.slots.get(run.slot())));
+				ended.forEach((run) -> this.dispatcher.starts.free(this.dispatcher.slots.get(run.slot())));
 				// A worker that has just run a batch returns its permit.
 				this.permits += isNew ? 0 : 1;
-				lingers = this.permits > 0 && this.dispatcher.mayCall() && hasRate() && begin(batch);
+				lingers = this.permits > 0 && this.dispatcher.starts.mayCall() && hasRate() && begin(batch);
 				this.isLingering |= lingers;
 			}
 			finally {
-				this.dispatcher.unlockAndGoOn();
+				this.dispatcher.lock.unlockAndGoOn();
 			}
 			if (lingers) {
 				linger(batch);
@@ -163,7 +163,7 @@ final class BatchWorkers<T> {
 	/** Takes the tasks whose turn it is, and returns whether to wait for more. */
 	private boolean begin(List<TaskInSlot<T>> batch) {
 		Entry<T> first = this.isLingering ? this.dispatcher.lines.next((queue) -> !queue.regular)
-				: this.dispatcher.next();
+				: this.dispatcher.starts.next();
 		if (first == null) {
 			return false;
 		}
@@ -178,7 +178,7 @@ final class BatchWorkers<T> {
 		// among
 		// themselves.
 		Predicate<TaskQueue<T>> isSame = (queue) -> queue == first.queue && queue.batched
-				&& this.dispatcher.hasQuotaLeft(queue);
+				&& this.dispatcher.starts.hasQuotaLeft(queue);
 		for (Entry<T> next = nextFor(batch, isSame); next != null; next = nextFor(batch, isSame)) {
 			take(next, batch);
 		}
@@ -190,7 +190,7 @@ final class BatchWorkers<T> {
 		long left = this.lingerNanos;
 		boolean waits = true;
 		while (waits) {
-			this.dispatcher.lock();
+			this.dispatcher.lock.lock();
 			try {
 				int before = batch.size();
 				fill(batch);
@@ -202,7 +202,7 @@ final class BatchWorkers<T> {
 				this.isLingering = waits;
 			}
 			finally {
-				this.dispatcher.unlockAndGoOn();
+				this.dispatcher.lock.unlockAndGoOn();
 			}
 		}
 	}
@@ -215,7 +215,7 @@ final class BatchWorkers<T> {
 	private boolean shouldLinger(List<TaskInSlot<T>> batch, long nanos) {
 		T first = batch.getFirst().task();
 		return nanos > 0 && batch.size() < this.size && !this.dispatcher.isStoppedOrPaused()
-				&& (this.dispatcher.slots.unused() == 0 || this.dispatcher.mayStart(first)
+				&& (this.dispatcher.slots.unused() == 0 || this.dispatcher.starts.mayStart(first)
 						|| this.dispatcher.closedBy(first) == Obstacle.SCOPE_RATE);
 	}
 
@@ -251,11 +251,11 @@ final class BatchWorkers<T> {
 	}
 
 	private boolean canAddTo(List<TaskInSlot<T>> batch) {
-		return batch.size() < this.size && this.dispatcher.available() > 0;
+		return batch.size() < this.size && this.dispatcher.starts.available() > 0;
 	}
 
 	private void take(Entry<T> entry, List<TaskInSlot<T>> batch) {
-		batch.add(new TaskInSlot<>(entry.task, this.dispatcher.take(entry).number));
+		batch.add(new TaskInSlot<>(entry.task, this.dispatcher.starts.take(entry).number));
 	}
 
 	/** Adds the tasks that wait for the key of a member, as far as they fit. */
@@ -263,7 +263,7 @@ final class BatchWorkers<T> {
 		KeyOrdering<T> keys = this.dispatcher.keyOrdering;
 		while (keys != null && canAddTo(batch)) {
 			Entry<T> follower = keys.join(this.dispatcher.slots.get(member.slot()).occupant(),
-					this.dispatcher::mayStart);
+					this.dispatcher.starts::mayStart);
 			if (follower == null) {
 				return;
 			}

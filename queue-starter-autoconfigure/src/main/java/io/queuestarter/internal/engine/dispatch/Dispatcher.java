@@ -14,7 +14,6 @@ import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.internal.base.lock.BriefLock;
 import io.queuestarter.internal.engine.dispatch.TaskQueue.Buffer;
 import io.queuestarter.internal.engine.gate.Gate;
 import io.queuestarter.internal.engine.gate.Grant;
@@ -40,11 +39,8 @@ import io.queuestarter.internal.engine.gate.Usage;
  * A worker runs one task after the other and ends when no task waits. New workers start
  * when tasks wait and slots are free, so no idle thread waits for work.
  *
- * One lock guards all state. It is never held while a task runs, a thread starts or a
- * listener is called. Workers pass it by while a Run is open.
- *
- * Public methods take the lock if they need it. The others expect the caller to hold it,
- * unless they say otherwise.
+ * One lock guards all state; see DispatchLock. Public methods take the lock if they need
+ * it. The others expect the caller to hold it, unless they say otherwise.
  */
 public final class Dispatcher<T> {
 
@@ -53,17 +49,9 @@ public final class Dispatcher<T> {
 	 */
 	private static final int RETRY_SHARE = 8;
 
-	/**
-	 * Queues that yield, because their tasks may soon be superseded, use one in this many
-	 * slots.
-	 */
-	private static final int OUTDATED_SHARE = 32;
+	final DispatchLock<T> lock;
 
-	private static final int MIN_PLAN_LENGTH = 8;
-
-	private static final int MAX_PLAN_LENGTH = 512;
-
-	private final BriefLock lock = new BriefLock();
+	final Starts<T> starts;
 
 	private final Gate<T> gate = new Gate<>();
 
@@ -88,13 +76,10 @@ public final class Dispatcher<T> {
 	/** Null if tasks are not ordered. */
 	final @Nullable KeyOrdering<T> keyOrdering;
 
-	private final @Nullable TaskOrder<T> order;
+	final @Nullable TaskOrder<T> order;
 
 	/** Null if every task runs alone. */
-	private final @Nullable BatchWorkers<T> batches;
-
-	/** Is called when so few tasks wait that the consumer should add more. */
-	private final Runnable lowMarkListener;
+	final @Nullable BatchWorkers<T> batches;
 
 	private final SlotQuota retryQuota;
 
@@ -103,20 +88,6 @@ public final class Dispatcher<T> {
 
 	/** Set once, before the first task; null if every task runs. */
 	private @Nullable Superseding<T> superseding;
-
-	/** Set once, before the first task; null if there are no runs. */
-	private @Nullable Predicate<? super T> hasSucceeded;
-
-	/** Volatile; null while workers must take the lock. */
-	private volatile @Nullable Run<T> run;
-
-	/**
-	 * Follows what the last run has used, so that planning costs little for each task.
-	 */
-	private int planLength = MIN_PLAN_LENGTH;
-
-	/** How often the lock was taken. */
-	private long locks;
 
 	/** Creates a dispatcher without key order, batches or scopes. */
 	public Dispatcher(int maxInFlight, int lowMark, Executor workers, TaskRunner<T> runner, Runnable lowMarkListener) {
@@ -149,9 +120,10 @@ public final class Dispatcher<T> {
 		this.counts = new WaitingCounts(lowMark);
 		this.turns = new Turns<>(this.scoping, this.slots, this.rate, this.backlogShare);
 		this.lines = new Lines<>(this.gate, this.scoping, this.slots, this.counts, this.turns);
-		this.lowMarkListener = lowMarkListener;
+		this.lock = new DispatchLock<>(this, lowMarkListener);
 		this.order = order;
 		this.keyOrdering = (order != null) ? new KeyOrdering<>(order, this.lines, this.gate) : null;
+		this.starts = new Starts<>(this);
 		this.batches = (batching != null) ? new BatchWorkers<>(this, batching, this.lock.newCondition()) : null;
 		this.workers = new Workers(this, workers,
 				(this.batches != null) ? this.batches::work : new SingleTaskWorkers<>(this, runner));
@@ -180,7 +152,9 @@ public final class Dispatcher<T> {
 	 * @param success whether a task has ended in a way that changes no limit
 	 */
 	public void allowRuns(Predicate<? super T> success) {
-		this.hasSucceeded = (this.batches == null) ? success : null;
+		if (this.batches == null) {
+			this.lock.allowRuns(success);
+		}
 	}
 
 	/** Lets later tasks of a key replace those that wait. It needs an order. */
@@ -253,7 +227,7 @@ public final class Dispatcher<T> {
 	void submit(TaskQueue<T> queue, Collection<? extends T> added) {
 		int workersToStart;
 		List<T> superseded = List.of();
-		lock();
+		this.lock.lock();
 		try {
 			if (queue.closed || added.isEmpty()) {
 				return;
@@ -266,11 +240,11 @@ public final class Dispatcher<T> {
 				superseded = this.keyOrdering.claimSuperseded(added);
 				signalLingering();
 			}
-			workersToStart = reserveWorkers();
-			openRun();
+			workersToStart = this.starts.reserveWorkers();
+			this.lock.openRun();
 		}
 		finally {
-			unlock();
+			this.lock.unlock();
 		}
 		try {
 			this.workers.start(workersToStart);
@@ -304,13 +278,13 @@ public final class Dispatcher<T> {
 	 */
 	public void release(int slot) {
 		Slots.Slot<T> ended = this.slots.get(slot);
-		if (stepOrLock(Run.Caller.OTHER, ended, true) == null) {
+		if (this.lock.stepOrLock(Run.Caller.OTHER, ended, true) == null) {
 			try {
-				free(ended);
+				this.starts.free(ended);
 				signalFollowers();
 			}
 			finally {
-				unlockAndGoOn();
+				this.lock.unlockAndGoOn();
 			}
 		}
 	}
@@ -421,12 +395,14 @@ public final class Dispatcher<T> {
 		int workersToStart = read(() -> {
 			this.lines.recheck(scope);
 			signalLingering();
-			return reserveWorkers();
+			return this.starts.reserveWorkers();
 		});
 		return () -> this.workers.tryStart(workersToStart);
 	}
 
-	/** Moves the waiting tasks whose {@linkplain Limit.Sorting#kindOf kind} has changed. */
+	/**
+	 * Moves the waiting tasks whose {@linkplain Limit.Sorting#kindOf kind} has changed.
+	 */
 	public void sortAgain() {
 		changeAndSignal(this.lines::sortAgain);
 	}
@@ -455,7 +431,7 @@ public final class Dispatcher<T> {
 	public void catchUp() {
 		this.workers.start(read(() -> {
 			this.turns.update(this.lines.hasWaiting(Scope.LANE));
-			return reserveWorkers();
+			return this.starts.reserveWorkers();
 		}));
 	}
 
@@ -468,8 +444,7 @@ public final class Dispatcher<T> {
 		if (!this.lock.tryLock()) {
 			return false;
 		}
-		closeRunOrUnlock();
-		unlockAndGoOn();
+		this.lock.unlockAndGoOn();
 		return true;
 	}
 
@@ -483,7 +458,7 @@ public final class Dispatcher<T> {
 	 * Number of tasks in regular queues that wait for a slot; may be slightly outdated.
 	 */
 	public int waiting() {
-		return withoutClaimed(this.counts.shown.regular);
+		return this.lock.withoutClaimed(this.counts.shown.regular);
 	}
 
 	/**
@@ -491,12 +466,7 @@ public final class Dispatcher<T> {
 	 * how far polling runs ahead; may be slightly outdated.
 	 */
 	public int buffered() {
-		return withoutClaimed(this.counts.shown.buffered);
-	}
-
-	private int withoutClaimed(int tasks) {
-		Run<T> open = this.run;
-		return (open != null) ? Math.max(0, tasks - open.claimed()) : tasks;
+		return this.lock.withoutClaimed(this.counts.shown.buffered);
 	}
 
 	/**
@@ -504,7 +474,7 @@ public final class Dispatcher<T> {
 	 * {@code fresh-first}; may be slightly outdated.
 	 */
 	public int backlog() {
-		return withoutClaimed(this.counts.shown.backlog);
+		return this.lock.withoutClaimed(this.counts.shown.backlog);
 	}
 
 	/** Number of tasks that an obstacle has {@linkplain Obstacle#parks() parked}. */
@@ -536,7 +506,7 @@ public final class Dispatcher<T> {
 
 	/** How often any thread has taken the lock, without this call. */
 	public long locksTaken() {
-		return read(() -> --this.locks);
+		return read(this.lock::countBefore);
 	}
 
 	/** Number of occupied slots. */
@@ -611,7 +581,7 @@ public final class Dispatcher<T> {
 			}
 			Obstacle ofKey = (this.keyOrdering != null) ? this.keyOrdering.obstacle(task) : null;
 			Obstacle own = (ofKey != null) ? ofKey : closedBy(task);
-			return (own != null) ? own : isBelowBound(task) ? this.gate.laneReason() : Obstacle.SLOT;
+			return (own != null) ? own : this.starts.isBelowBound(task) ? this.gate.laneReason() : Obstacle.SLOT;
 		});
 	}
 
@@ -640,109 +610,14 @@ public final class Dispatcher<T> {
 		return this.superseding != null;
 	}
 
-	// The lock
-
-	/** Takes the lock, and applies the steps that workers have taken without it. */
-	void lock() {
-		this.lock.lock();
-		closeRunOrUnlock();
-	}
-
-	private void closeRunOrUnlock() {
-		this.locks++;
-		Run<T> open = this.run;
-		if (open != null) {
-			this.run = null;
-			try {
-				this.planLength = Math.clamp(Math.max(2L * open.close(), this.planLength / 2), MIN_PLAN_LENGTH,
-						MAX_PLAN_LENGTH);
-			}
-			catch (Throwable ex) {
-				this.lock.unlock();
-				throw ex;
-			}
-		}
-	}
-
-	/** Releases the lock, and tells the consumer if there is room for more tasks. */
-	void unlock() {
-		boolean hasRoom = this.lock.getHoldCount() == 1 && this.counts.takeRoom();
-		this.counts.show();
-		this.lock.unlock();
-		if (hasRoom) {
-			this.lowMarkListener.run();
-		}
-	}
-
-	/** Releases the lock, and starts workers for the tasks that may run now. */
-	void unlockAndGoOn() {
-		int workersToStart = 0;
-		try {
-			workersToStart = reserveWorkers();
-			openRun();
-		}
-		finally {
-			try {
-				unlock();
-			}
-			finally {
-				this.workers.tryStart(workersToStart);
-			}
-		}
-	}
-
-	/**
-	 * Takes a step of the open run, or else the lock. The caller must not hold the lock.
-	 * @return null if the caller holds the lock now
-	 */
-	Run.@Nullable Step<T> stepOrLock(Run.Caller caller, Slots.@Nullable Slot<T> ended, boolean mayStep) {
-		Run<T> open = this.run;
-		Run.Step<T> step = (open != null && mayStep) ? open.step(caller, ended) : null;
-		if (step == null) {
-			this.lock.lock();
-			// The last holder may have opened a new run. Otherwise each worker that has
-			// waited for the lock would plan one.
-			Run<T> newer = this.run;
-			step = (newer != null && newer != open) ? newer.step(caller, ended) : null;
-			if (step == null) {
-				closeRunOrUnlock();
-				return null;
-			}
-			this.lock.unlock();
-		}
-		this.workers.tryStart(step.workersToStart);
-		return step;
-	}
-
-	private void openRun() {
-		if (this.hasSucceeded == null || this.lock.getHoldCount() > 1) {
-			return;
-		}
-		try {
-			RunPlan<T> plan = RunPlan.of(this, this.planLength);
-			this.run = (plan != null) ? new Run<>(this, plan) : null;
-		}
-		catch (OutOfMemoryError ex) {
-			// Workers then take the lock.
-			this.run = null;
-		}
-	}
-
-	/** Whether the end of a task changes nothing but its slot and key. Needs no lock. */
-	boolean mayEndInRun(Entry<T> entry) {
-		KeyState<T> key = entry.key;
-		return Objects.requireNonNull(this.hasSucceeded).test(entry.task)
-				&& (key == null || (key.isPlain() && Objects.requireNonNull(this.order).isFinished(entry.task)));
-	}
-
 	/** Takes the lock to read something. */
 	public <R extends @Nullable Object> R read(Supplier<R> reader) {
-		lock();
+		this.lock.lock();
 		try {
 			return reader.get();
 		}
 		finally {
-			unlock();
+			this.lock.unlock();
 		}
 	}
 
@@ -755,12 +630,12 @@ public final class Dispatcher<T> {
 	 * Takes the lock and changes state. Then starts workers for tasks that may run now.
 	 */
 	public void change(Runnable change) {
-		lock();
+		this.lock.lock();
 		try {
 			change.run();
 		}
 		finally {
-			unlockAndGoOn();
+			this.lock.unlockAndGoOn();
 		}
 	}
 
@@ -771,8 +646,6 @@ public final class Dispatcher<T> {
 			signalLingering();
 		});
 	}
-
-	// Taking tasks
 
 	/**
 	 * Wakes the workers that linger to fill a batch, because they may now find a task
@@ -792,119 +665,6 @@ public final class Dispatcher<T> {
 
 	boolean isStoppedOrPaused() {
 		return this.pause.applies();
-	}
-
-	/** Whether a worker may take a task, or the first task of a batch. */
-	boolean mayCall() {
-		return available() > 0 && this.workers.mayCall(this.turns.extraCalls());
-	}
-
-	/** Number of tasks that may start now, whatever their line is. */
-	int available() {
-		int available = this.gate.grantLane();
-		int yielding = this.counts.yielding();
-		if (yielding == 0 || !supersedes()) {
-			return available;
-		}
-		int ofYielding = Math.max(batchSize(), this.slots.limit() / OUTDATED_SHARE);
-		return Math.min(available,
-				this.counts.all() - yielding + Math.max(0, ofYielding - this.backlogShare.runningOfYielding()));
-	}
-
-	/** Whether its line and the reserve for small scopes let a task have a free slot. */
-	boolean mayStart(T task) {
-		return isBelowBound(task) && closedBy(task) == null;
-	}
-
-	private boolean isBelowBound(T task) {
-		return this.lines.slotsOf(this.scoping.scopeOf().apply(task).share()) < this.turns.bound();
-	}
-
-	/** The task whose turn it is, or null. The caller must {@link #take} it. */
-	@Nullable Entry<T> next() {
-		return this.lines.next(this::hasQuotaLeft);
-	}
-
-	/**
-	 * Whether its quota lets a queue start a task. A used-up quota is ignored while no
-	 * regular task can start, because the slot would stay empty.
-	 */
-	boolean hasQuotaLeft(TaskQueue<T> queue) {
-		return !queue.quota.isUsedUp() || this.turns.startable(true) == 0;
-	}
-
-	/** Gives a task a slot. */
-	Slots.Slot<T> take(Entry<T> entry) {
-		started(entry, this.scoping.now());
-		Slots.Slot<T> slot = this.slots.occupy(entry);
-		this.lines.askAfterStart(entry.line());
-		return slot;
-	}
-
-	void free(Slots.Slot<T> slot) {
-		Entry<T> entry = slot.occupant();
-		this.slots.free(slot);
-		ended(entry, this.scoping.now());
-		this.lines.askAfterEnd(entry.line());
-	}
-
-	/** Counts a task that has got a slot. */
-	void started(Entry<T> entry, long nowNanos) {
-		this.lines.started(entry, nowNanos);
-		entry.queue.quota.occupied();
-		this.backlogShare.started(entry.queue);
-		if (entry.key != null) {
-			entry.key.countSlot(entry.task, 1);
-		}
-	}
-
-	/** Counts a task that has given up its slot. */
-	void ended(Entry<T> entry, long nowNanos) {
-		entry.queue.quota.freed();
-		this.backlogShare.ended(entry.queue);
-		// The next task of the key goes first, so that its scope is known to wait.
-		if (this.keyOrdering != null) {
-			this.keyOrdering.freed(entry);
-		}
-		this.lines.ended(entry, nowNanos);
-	}
-
-	/** Counts a task that has given its slot and its key to its follower. */
-	void passedOn(Entry<T> entry, Entry<T> follower, long nowNanos) {
-		Objects.requireNonNull(this.keyOrdering).passOn(entry, follower);
-		follower.enter(entry.line());
-		started(follower, nowNanos);
-		ended(entry, nowNanos);
-	}
-
-	/**
-	 * Reserves workers for waiting tasks, as far as slots are free.
-	 * @return the number of workers that the caller must start after it has released the
-	 * lock
-	 */
-	private int reserveWorkers() {
-		return this.workers.reserve(workersWanted(), this.turns.extraCalls());
-	}
-
-	/**
-	 * Number of workers that could take a task now. Regular tasks can share a batch. Each
-	 * secondary task, such as a retry, is assumed to need its own worker. Also wakes the
-	 * workers that linger to fill a batch.
-	 */
-	private int workersWanted() {
-		int free = available();
-		if (free == 0) {
-			return 0;
-		}
-		int regular = this.turns.startable(true);
-		int secondary = this.turns.startable(false);
-		if (this.batches == null) {
-			return Math.min(regular + secondary, free);
-		}
-		if (regular > 0) {
-			this.batches.signal();
-		}
-		return this.batches.workersNeeded(secondary, regular, free);
 	}
 
 }

@@ -55,7 +55,7 @@ final class Run<T> {
 	 */
 	@Nullable Step<T> step(Caller caller, Slots.@Nullable Slot<T> ended) {
 		Entry<T> entry = (ended != null) ? ended.occupant() : null;
-		if (entry != null && !this.dispatcher.mayEndInRun(entry)) {
+		if (entry != null && !this.dispatcher.lock.mayEndInRun(entry)) {
 			return null;
 		}
 		Step<T> step = null;
@@ -213,25 +213,28 @@ final class Run<T> {
 
 	private void apply(Step<T> step) {
 		if (step.isOfSameKey) {
-			this.dispatcher.passedOn(Objects.requireNonNull(step.ended), Objects.requireNonNull(step.started),
+			this.dispatcher.starts.passedOn(Objects.requireNonNull(step.ended), Objects.requireNonNull(step.started),
 					step.nanos);
 			return;
 		}
 		if (step.ended != null) {
-			this.dispatcher.ended(step.ended, step.nanos);
+			this.dispatcher.starts.ended(step.ended, step.nanos);
 		}
 		if (step.started != null) {
-			this.dispatcher.started(step.started, step.nanos);
+			this.dispatcher.starts.started(step.started, step.nanos);
 		}
 	}
 
-	/** Counts the tasks of a stretch that have begun, and returns the number of the others. */
+	/**
+	 * Counts the tasks of a stretch that have begun, and returns the number of the
+	 * others.
+	 */
 	private int takeBack(Stretch<T> stretch, Entry<T> first, long nanos) {
 		List<Entry<T>> begun = stretch.close();
 		if (!begun.isEmpty()) {
 			this.dispatcher.lines.passed(begun.subList(0, begun.size() - 1));
-			this.dispatcher.ended(first, nanos);
-			this.dispatcher.started(begun.getLast(), nanos);
+			this.dispatcher.starts.ended(first, nanos);
+			this.dispatcher.starts.started(begun.getLast(), nanos);
 		}
 		return stretch.size() - begun.size();
 	}

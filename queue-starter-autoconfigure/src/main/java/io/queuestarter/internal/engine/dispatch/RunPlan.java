@@ -74,7 +74,8 @@ record RunPlan<T>(List<ScopeState<T>> shares, List<List<Entry<T>>> tasks, int st
 			tasks.add(own);
 		}
 		int limit = dispatcher.slots.limit();
-		return new RunPlan<>(shares, tasks, starts, limit, limit - usage.reserveSize(), usage.boundInReserve(), standing, allowsStretches);
+		return new RunPlan<>(shares, tasks, starts, limit, limit - usage.reserveSize(), usage.boundInReserve(),
+				standing, allowsStretches);
 	}
 
 	/** The first task of each part, then the second of each, and so on. */
@@ -93,7 +94,8 @@ record RunPlan<T>(List<ScopeState<T>> shares, List<List<Entry<T>>> tasks, int st
 	}
 
 	/**
-	 * The tasks that a worker may claim as a {@link Stretch}, or null. They are half of its part of the plan.
+	 * The tasks that a worker may claim as a {@link Stretch}, or null. They are half of
+	 * its part of the plan.
 	 */
 	@Nullable Stretch<T> stretch(int claimed, int workers) {
 		if (!this.allowsStretches) {

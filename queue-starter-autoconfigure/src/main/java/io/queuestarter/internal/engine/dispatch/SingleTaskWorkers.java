@@ -26,7 +26,7 @@ final class SingleTaskWorkers<T> implements Runnable {
 			Slots.Slot<T> ended = null;
 			boolean mayStep = true;
 			while (true) {
-				Run.Step<T> step = this.dispatcher.stepOrLock(caller, ended, mayStep);
+				Run.Step<T> step = this.dispatcher.lock.stepOrLock(caller, ended, mayStep);
 				Slots.Slot<T> slot = (step != null) ? step.slot : nextAndUnlock(caller, ended);
 				if (slot == null) {
 					return;
@@ -42,15 +42,15 @@ final class SingleTaskWorkers<T> implements Runnable {
 	}
 
 	/**
-	 * Runs the task of a slot, and then those of a stretch, as long as they succeed. Returns
-	 * false if the last continues asynchronously, and keeps the slot.
+	 * Runs the task of a slot, and then those of a stretch, as long as they succeed.
+	 * Returns false if the last continues asynchronously, and keeps the slot.
 	 */
 	private boolean runTasks(Slots.Slot<T> slot, @Nullable Stretch<T> stretch, CallGate.Worker worker) {
 		Entry<T> entry = slot.occupant();
 		while (true) {
 			boolean isFinished = runTask(entry.task, slot.number);
 			worker.callReturned();
-			entry = (isFinished && stretch != null && this.dispatcher.mayEndInRun(entry)) ? stretch.next() : null;
+			entry = (isFinished && stretch != null && this.dispatcher.lock.mayEndInRun(entry)) ? stretch.next() : null;
 			if (entry == null) {
 				return isFinished;
 			}
@@ -78,17 +78,17 @@ final class SingleTaskWorkers<T> implements Runnable {
 		try {
 			this.dispatcher.workers.arrived(caller == Run.Caller.NEW_WORKER);
 			if (ended != null) {
-				this.dispatcher.free(ended);
+				this.dispatcher.starts.free(ended);
 			}
-			Entry<T> entry = this.dispatcher.mayCall() ? this.dispatcher.next() : null;
+			Entry<T> entry = this.dispatcher.starts.mayCall() ? this.dispatcher.starts.next() : null;
 			if (entry == null) {
 				return null;
 			}
 			this.dispatcher.workers.callBegins();
-			return this.dispatcher.take(entry);
+			return this.dispatcher.starts.take(entry);
 		}
 		finally {
-			this.dispatcher.unlockAndGoOn();
+			this.dispatcher.lock.unlockAndGoOn();
 		}
 	}
 

@@ -6,10 +6,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Quick tasks that a worker has claimed in one step of a {@link Run}, to run them one after
- * the other in its slot. That spares it a step for each, and keeps neighbours on one
- * processor. They count as waiting, so other workers close the run rather than end, which
- * takes back those that have not begun. A slow task therefore stops no other.
+ * Quick tasks that a worker has claimed in one step of a {@link Run}, to run them one
+ * after the other in its slot. That spares it a step for each, and keeps neighbours on
+ * one processor. They count as waiting, so other workers close the run rather than end,
+ * which takes back those that have not begun. A slow task therefore stops no other.
  * <em>Thread-safe.</em>
  */
 final class Stretch<T> {

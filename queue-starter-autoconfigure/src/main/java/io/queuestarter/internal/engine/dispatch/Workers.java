@@ -94,9 +94,9 @@ final class Workers {
 
 	/** A call has thrown, which ends its worker. Called without the lock. */
 	void callFailed() {
-		this.dispatcher.lock();
+		this.dispatcher.lock.lock();
 		this.calls--;
-		this.dispatcher.unlock();
+		this.dispatcher.lock.unlock();
 	}
 
 	/** Starts reserved workers. Called without the lock. */
@@ -110,9 +110,9 @@ final class Workers {
 		}
 		finally {
 			if (started < count) {
-				this.dispatcher.lock();
+				this.dispatcher.lock.lock();
 				this.reserved -= count - started;
-				this.dispatcher.unlock();
+				this.dispatcher.lock.unlock();
 			}
 		}
 	}

@@ -37,39 +37,42 @@ public interface Limit<T> {
 	/** A limit that tells records of one scope apart. */
 	interface Sorting<T> extends Limit<T> {
 
-	/**
-	 * Gives a record a line of its own kind, because this limit treats it differently
-	 * from the others of its scope. It is asked when the record begins to wait, and in
-	 * {@code Dispatcher.sortAgain}.
-	 * @return a constant, or {@code null} for an ordinary record
-	 */
-	@Nullable Object kindOf(T record);
+		/**
+		 * Gives a record a line of its own kind, because this limit treats it differently
+		 * from the others of its scope. It is asked when the record begins to wait, and
+		 * in {@code Dispatcher.sortAgain}.
+		 * @return a constant, or {@code null} for an ordinary record
+		 */
+		@Nullable Object kindOf(T record);
 
 	}
 
 	/**
-	 * A limit that counts records. It hears of them under the dispatcher's lock, in the order of the events. It may miss those of a line to which all limits grant any number.
+	 * A limit that counts records. It hears of them under the dispatcher's lock, in the
+	 * order of the events. It may miss those of a line to which all limits grant any
+	 * number.
 	 */
 	interface Counting<T> extends Limit<T> {
 
-	/** A record begins to wait in a line. */
-	default void queued(T record) {
-	}
+		/** A record begins to wait in a line. */
+		default void queued(T record) {
+		}
 
-	/**
-	 * A record has got a slot.
-	 * @param wasHeld whether an obstacle may have {@linkplain Obstacle#holds() held} it
-	 */
-	default void started(Line line, T record, boolean wasHeld) {
-	}
+		/**
+		 * A record has got a slot.
+		 * @param wasHeld whether an obstacle may have {@linkplain Obstacle#holds() held}
+		 * it
+		 */
+		default void started(Line line, T record, boolean wasHeld) {
+		}
 
-	/** A record has given up its slot. */
-	default void ended(Line line, T record) {
-	}
+		/** A record has given up its slot. */
+		default void ended(Line line, T record) {
+		}
 
-	/** A record that has got a slot does not run after all. */
-	default void refund(T record) {
-	}
+		/** A record that has got a slot does not run after all. */
+		default void refund(T record) {
+		}
 
 	}
 

@@ -352,7 +352,7 @@ public final class LaneEngine {
 		MaxAgeRule maxAge = this.parts.maxAge();
 		if (maxAge != null) {
 			maxAge.askFirst(new InboxQuestions(this.settings.id(), inbox, this.workers, this.runtime.time(),
-					(delivery) -> this.dispatcher.isPaused() || delivery.waits().isTenantPaused()
+					(delivery) -> this.dispatcher.isPaused() || delivery.waits().isScopePaused()
 							|| this.parkedRecords.limits().partitions().covers(delivery),
 					maxAge::end));
 		}

@@ -27,7 +27,7 @@ record MoveAside(Blockers blockers) implements BacklogStrategy {
 	/** However soon such a record is due, it will probably fail again. */
 	private boolean waitsAfterOutage(Delivery delivery) {
 		return delivery.waits().isParked() && !delivery.waits().isWithFormerOwner() && delivery.hasFailed()
-				&& delivery.failedAttempts().hasOutage()
+				&& delivery.failedAttempts().hasMetOutage()
 				&& this.blockers.lane(delivery).routes().sideTopics().areConfigured();
 	}
 

@@ -73,8 +73,8 @@ final class OrderedBacklogs {
 	}
 
 	private static @Nullable Object tenantOf(Delivery delivery) {
-		return delivery.waitingTenant().isEmpty() ? null
-				: Map.entry(delivery.context().index(), delivery.waitingTenant());
+		return delivery.polled().waitingTenant().isEmpty() ? null
+				: Map.entry(delivery.context().index(), delivery.polled().waitingTenant());
 	}
 
 	/** Checks the ranges, except those that an operator has paused. */

@@ -56,7 +56,7 @@ public record QueuedSurplus(List<Lane> lanes, SurplusRule rule, CopyWriter copyW
 							&& lane.movesPausedTenants();
 					boolean isNew = delivery.attempt() == null && delivery.waits().isQueued();
 					AdmissionDecision decision = (delivery.context().index() == laneIndex && (isParked || isNew)
-							&& (isFull || delivery.waits().isHeldForTenant()) && !isSuspect(delivery))
+							&& (isFull || delivery.waits().isHeld()) && !isSuspect(delivery))
 									? this.rule.decide(delivery, lane, true, nowNanos) : null;
 					if (decision != null && isParked) {
 						parked.add(delivery);

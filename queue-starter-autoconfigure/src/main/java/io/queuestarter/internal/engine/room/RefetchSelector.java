@@ -100,7 +100,7 @@ record RefetchSelector(List<Lane> lanes, Blockers blockers, Refetcher refetcher,
 			return (delivery) -> false;
 		}
 		Function<Delivery, Object> laneAndTenant = (delivery) -> Map.entry(delivery.context().index(),
-				delivery.waitingTenant());
+				delivery.polled().waitingTenant());
 		MemoryAllowance allowance = this.refetcher.allowance()
 			.divide(check.candidates().stream().map(laneAndTenant).distinct().count());
 		Map<Object, LongSummaryStatistics> sizes = new HashMap<>();

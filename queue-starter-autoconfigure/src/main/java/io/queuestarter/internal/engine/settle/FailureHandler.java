@@ -203,6 +203,9 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 			return;
 		}
 		failures.timedOut(failure.kind() == Kind.TIMEOUT);
+		if (failure.isOutage()) {
+			failures.metOutage();
+		}
 		if (decision.count() != Count.NOT_COUNTED) {
 			failures.count(decision.count() == Count.AS_OUTAGE);
 		}

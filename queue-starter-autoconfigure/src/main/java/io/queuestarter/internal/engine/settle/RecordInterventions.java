@@ -65,7 +65,7 @@ public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeA
 		if (!delivery.waits().mayMove(this.time.nanoTime())) {
 			return false;
 		}
-		if (delivery.waits().isHeldForTenant()) {
+		if (delivery.waits().isHeld()) {
 			delivery.waits().noteHold();
 		}
 		Failure blocking = failure(delivery, DeadLetterReason.BLOCKING, "Would have blocked its partition");
@@ -298,7 +298,7 @@ public record RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeA
 			.ofTenantsPausedFor(after, this.time.nanoTime())) {
 			boolean isOld = delivery.polled().sourceTimestamp() <= sentBefore
 					|| this.time.nanoTime() - delivery.polled().admittedNanos() >= after.toNanos();
-			if (isOld && !delivery.polled().hasRestoreAction() && !delivery.waits().isTenantPaused()
+			if (isOld && !delivery.polled().hasRestoreAction() && !delivery.waits().isScopePaused()
 					&& !this.parkedRecords.isPaused(delivery.source())) {
 				giveUp(delivery);
 			}

@@ -82,7 +82,7 @@ final class RefetchQueue {
 	 * wait for one of its key, or for a hold that does not concern the other tenants.
 	 */
 	private boolean goesFirst(Delivery delivery) {
-		return delivery.waitsFor() != WaitReason.KEY && (this.isOfOneTenant || !delivery.waits().isHeldForTenant());
+		return delivery.waitsFor() != WaitReason.KEY && (this.isOfOneTenant || !delivery.waits().isHeld());
 	}
 
 	PartitionRange range() {

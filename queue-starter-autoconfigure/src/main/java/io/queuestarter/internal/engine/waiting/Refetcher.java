@@ -491,7 +491,7 @@ public final class Refetcher implements RereadClient {
 		}
 
 		static Key of(Delivery delivery) {
-			return new Key(delivery.range(), delivery.context().index(), delivery.waitingTenant(),
+			return new Key(delivery.range(), delivery.context().index(), delivery.polled().waitingTenant(),
 					Attempted.of(delivery), false);
 		}
 

@@ -66,7 +66,7 @@ final class RetryMemory {
 	private static boolean runsSoon(Delivery retry) {
 		return retry.waits().waitedFor(WaitReason.FETCH) && !retry.polled().isDropped()
 				&& (retry.state() == DeliveryState.IN_FLIGHT || (retry.waits().isQueued()
-						&& retry.waitsFor() != WaitReason.PAUSE && !retry.waits().isHeldForTenant()));
+						&& retry.waitsFor() != WaitReason.PAUSE && !retry.waits().isHeld()));
 	}
 
 	static boolean isFirst(Delivery retry) {

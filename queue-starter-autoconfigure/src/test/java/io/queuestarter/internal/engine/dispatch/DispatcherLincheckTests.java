@@ -18,8 +18,9 @@ import io.queuestarter.testkit.Interleavings;
 import io.queuestarter.testkit.Variant;
 
 /**
- * Tasks are submitted while workers come and go, a slot is given back, and a limit closes and opens their line. Workers pass the lock by where they can. Whatever the
- * schedule, each task runs once, and none is left without a worker.
+ * Tasks are submitted while workers come and go, a slot is given back, and a limit closes
+ * and opens their line. Workers pass the lock by where they can. Whatever the schedule,
+ * each task runs once, and none is left without a worker.
  */
 @Tag("lincheck")
 class DispatcherLincheckTests {

@@ -67,7 +67,8 @@ class GateTests {
 	@CsvSource({ "visa,", ", acme", "visa, acme" })
 	void recordsOfABusyScopeGetNoSlotBeyondItsLimit(String provider, String tenant) {
 		this.lane = (tenant != null) ? new ManualLane(100, Option.TENANTS) : this.lane;
-		this.lane.start("provider", provider, "tenant", tenant).failed(new QueueBusyException(Duration.ofSeconds(1), null));
+		this.lane.start("provider", provider, "tenant", tenant)
+			.failed(new QueueBusyException(Duration.ofSeconds(1), null));
 
 		List<Delivery> records = submit(30, "provider", provider, "tenant", tenant);
 		Delivery other = this.lane.submit("provider", "amex", "tenant", "other");

@@ -178,9 +178,9 @@ final class ManualLane implements CopyWriter {
 		values.forEach((name, value) -> record.headers().add(name, bytes(value)));
 		Delivery delivery = range.admit(record, RecordContext.DEFAULT, this.clock.nanoTime());
 		if (values.get("tenant") != null) {
-			delivery.tenant(values.get("tenant"), true);
+			delivery.polled().tenant(values.get("tenant"), true);
 		}
-		delivery.circuitKey(this.circuits.of(record).key());
+		delivery.polled().circuitKey(this.circuits.of(record).key());
 		delivery.queue().submit(delivery);
 		return delivery;
 	}

@@ -83,7 +83,8 @@ public final class Rates {
 			return former;
 		}
 		long now = this.time.nanoTime();
-		RateLimiter<Delivery> limiter = new RateLimiter<>(maxRate, (each) -> each.polled().size(), Delivery::cost, now);
+		RateLimiter<Delivery> limiter = new RateLimiter<>(maxRate, (each) -> each.polled().size(),
+				(each) -> each.polled().cost(), now);
 		if (former != null) {
 			limiter.takeDebtsOf(former.limiter());
 		}
