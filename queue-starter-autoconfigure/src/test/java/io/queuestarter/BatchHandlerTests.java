@@ -1,5 +1,6 @@
 package io.queuestarter;
 
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -19,6 +20,7 @@ import ch.qos.logback.classic.Level;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerConfig;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.Deserializer;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.assertj.core.api.InstanceOfAssertFactories;
@@ -26,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -41,6 +44,7 @@ import io.queuestarter.internal.engine.queue.QueueState;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Hold;
+import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.QueueApp;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -111,6 +115,48 @@ class BatchHandlerTests {
 
 			assertThat(app.bean(Payloads.class).batches).containsExactly(List.of("d"));
 		}
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "reason, all records", "tenant, acme", "target, TOPIC-0" })
+	void recordsThatLingerWhenTheirPauseBeginsWaitForItsEnd(String parameter, String scope) {
+		String topic = Broker.newTopic("batch-pause", 1);
+		String value = scope.replace("TOPIC", topic);
+
+		try (QueueApp app = app(Payloads.class, topic).web()
+			.with("management.endpoints.web.exposure.include", "queues")
+			.with("management.endpoint.queues.access", "unrestricted")
+			.with("kafka-queue.security.write-roles", "*")
+			.with("kafka-queue.listeners.batch.dispatch.tenant-header", "tenant")
+			.with("kafka-queue.listeners.batch.batch.size", 2)
+			.with("kafka-queue.listeners.batch.batch.linger", "1m")
+			.start()) {
+			Payloads handler = app.bean(Payloads.class);
+			Http http = Http.actuator(app);
+			sendOfAcme(topic, "a");
+			QueueApp.eventually().until(() -> app.queue("batch").figures().inFlight() == 1);
+
+			Http.Answer paused = http.post("queues/batch", command("pause", parameter, value));
+			assertThat(paused.status()).as(paused.body()).isEqualTo(200);
+			sendOfAcme(topic, "b");
+			QueueApp.eventually().until(() -> app.queue("batch").figures().inFlight() == 0);
+			assertThat(handler.batches).isEmpty();
+
+			assertThat(http.post("queues/batch", command("resume", parameter, value)).status()).isEqualTo(200);
+			QueueApp.eventually().untilAsserted(() -> assertThat(handler.values()).containsExactlyInAnyOrder("a", "b"));
+		}
+	}
+
+	private static Map<String, String> command(String action, String parameter, String value) {
+		Map<String, String> command = new HashMap<>(Map.of("action", action, "reason", "INC-7"));
+		command.put(parameter, value);
+		return command;
+	}
+
+	private static void sendOfAcme(String topic, String value) {
+		ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(topic, value.getBytes(StandardCharsets.UTF_8));
+		record.headers().add("tenant", "acme".getBytes(StandardCharsets.UTF_8));
+		Broker.send(record);
 	}
 
 	@Test

@@ -13,6 +13,7 @@ import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.RecordHolder;
 import io.queuestarter.internal.engine.delivery.StartRequest;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
+import io.queuestarter.internal.engine.gate.Obstacle;
 import io.queuestarter.internal.engine.handler.StartCondition;
 import io.queuestarter.internal.engine.limit.Outages;
 import io.queuestarter.internal.engine.outage.Circuit;
@@ -97,9 +98,8 @@ public final class StartCheck implements StartCondition {
 	/** Asks the holders in turn. All of them may need the content. */
 	private boolean isAdmitted(StartRequest request) {
 		Delivery delivery = request.delivery();
-		if (this.parkedRecords.limits().partitions().covers(delivery)) {
-			// The pause has begun while the record had its slot, as in a batch that
-			// lingers.
+		Obstacle pause = this.dispatcher.pauseSinceSlot(delivery);
+		if (pause != null && !(pause == Obstacle.OUTAGE && this.outages.isTrial(delivery))) {
 			StartCondition.super.giveBack(delivery);
 			return false;
 		}

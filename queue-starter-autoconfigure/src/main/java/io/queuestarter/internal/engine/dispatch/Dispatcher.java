@@ -573,6 +573,15 @@ public final class Dispatcher<T> {
 		return (grant != null && grant.closes()) ? grant.reason() : null;
 	}
 
+	/**
+	 * The pause that has begun since a task got its slot, or null. Only in a batch that
+	 * lingers does time pass in between. Needs no lock.
+	 */
+	public @Nullable Obstacle pauseSinceSlot(T task) {
+		Obstacle obstacle = (this.batches == null) ? null : isPaused() ? Obstacle.PAUSE : closedBy(task);
+		return (obstacle != null && obstacle.isPause()) ? obstacle : null;
+	}
+
 	/** What a task waits for, given that its task queue is not paused. Takes the lock. */
 	Obstacle obstacle(T task) {
 		return read(() -> {

@@ -35,6 +35,9 @@ final class LineState<T> {
 	/** The lines with which it waits for the free slot of a scope, or null. */
 	@Nullable Set<LineState<T>> awaitsSlotWith;
 
+	/** That scope, or null. */
+	@Nullable ScopeState<T> awaitsSlotOf;
+
 	LineState(Line id, List<ScopeState<T>> scopes, ScopeState<T> share) {
 		this.id = id;
 		this.scopes = scopes;
@@ -44,6 +47,16 @@ final class LineState<T> {
 	/** Null while it is open. */
 	@Nullable Obstacle obstacle() {
 		return (this.closedBy != null) ? this.closedBy.reason() : null;
+	}
+
+	/** Whether a slot that one of its tasks frees may open a closed line. */
+	boolean areSlotsAwaited() {
+		for (int index = 0; index < this.scopes.size(); index++) {
+			if (this.scopes.get(index).awaiting > 0) {
+				return true;
+			}
+		}
+		return false;
 	}
 
 	boolean fillsBuffer() {

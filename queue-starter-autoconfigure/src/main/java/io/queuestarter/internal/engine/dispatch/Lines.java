@@ -132,7 +132,8 @@ final class Lines<T> implements Usage {
 		if (line == null) {
 			ScopeState<T> share = this.scoping.sharesSlots() ? open(id.scope().share()) : this.lane;
 			List<ScopeState<T>> all = new ArrayList<>(3);
-			for (ScopeState<T> scope : List.of(this.lane, share, open(id.scope().wider()), open(id.scope()))) {
+			for (ScopeState<T> scope : List.of(this.lane, share, open(Scope.ofKey(id.scope().key())),
+					open(id.scope()))) {
 				if (!all.contains(scope)) {
 					all.add(scope);
 				}
@@ -158,6 +159,10 @@ final class Lines<T> implements Usage {
 		}
 		part.tasks.remove(entry);
 		removed(part, 1);
+		if (part.tasks.size == 0 && part.line.closedBy == null) {
+			// It may have been opened for a free slot, which it has not taken.
+			askThoseAwaitingSlotsOf(part.line);
+		}
 	}
 
 	private void removed(LinePart<T> part, int tasks) {
@@ -332,9 +337,7 @@ final class Lines<T> implements Usage {
 
 	/** Asks about the lines that the free slot of a task may have opened. */
 	void askAfterEnd(LineState<T> line) {
-		if (this.awaitingSlot > 0) {
-			line.scopes.forEach(this::askThoseAwaitingSlot);
-		}
+		askThoseAwaitingSlotsOf(line);
 		if (line.share != this.lane) {
 			// The task's result may have changed what its own scope may have.
 			for (LineState<T> other : line.share.lines) {
@@ -342,6 +345,13 @@ final class Lines<T> implements Usage {
 					askIfWaiting(other);
 				}
 			}
+		}
+	}
+
+	/** Asks about the lines that wait for a slot of one of this line's scopes. */
+	void askThoseAwaitingSlotsOf(LineState<T> line) {
+		if (line.areSlotsAwaited()) {
+			line.scopes.forEach(this::askThoseAwaitingSlot);
 		}
 	}
 
@@ -422,16 +432,24 @@ final class Lines<T> implements Usage {
 		}
 		if (line.awaitsSlotWith != null) {
 			line.awaitsSlotWith.remove(line);
+			Objects.requireNonNull(line.awaitsSlotOf).awaiting--;
 			this.awaitingSlot--;
 		}
 		if (awaiting != null) {
 			awaiting.add(line);
+			Objects.requireNonNull(scope).awaiting++;
 			this.awaitingSlot++;
 		}
 		line.awaitsSlotWith = awaiting;
+		line.awaitsSlotOf = (awaiting != null) ? scope : null;
 	}
 
-	/** Whether a free slot may open a line. */
+	/** Whether each free slot may open a line. */
+	boolean isLaneAwaited() {
+		return this.lane.awaiting > 0;
+	}
+
+	/** Whether some free slot may open a line. */
 	boolean isAnyAwaitingSlot() {
 		return this.awaitingSlot > 0;
 	}

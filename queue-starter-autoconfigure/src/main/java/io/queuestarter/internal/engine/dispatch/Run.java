@@ -55,7 +55,7 @@ final class Run<T> {
 	 */
 	@Nullable Step<T> step(Caller caller, Slots.@Nullable Slot<T> ended) {
 		Entry<T> entry = (ended != null) ? ended.occupant() : null;
-		if (entry != null && !this.dispatcher.lock.mayEndInRun(entry)) {
+		if (entry != null && (!this.dispatcher.lock.mayEndInRun(entry) || entry.line().areSlotsAwaited())) {
 			return null;
 		}
 		Step<T> step = null;
@@ -118,13 +118,14 @@ final class Run<T> {
 		if (mayCall && follower != null && mayGoOnWithKey(step, follower)) {
 			step.started = follower;
 			step.isOfSameKey = true;
+			step.followers++;
 			return true;
 		}
 		step.waiting += (follower != null) ? 1 : 0;
 		if (step.standing != null && step.ended != null && !noteEnd(step, step.standing, step.ended, follower)) {
 			return false;
 		}
-		step.started = (mayCall && step.claimed < this.plan.starts()) ? claim(step) : null;
+		step.started = (mayCall && step.claimed + step.followers < this.plan.starts()) ? claim(step) : null;
 		// Another thread leaves the waiting tasks to the workers that its step reserves.
 		return step.started != null || step.waiting == 0 || !hasSlot
 				|| (caller == Caller.OTHER && step.occupied < this.plan.unreserved());
@@ -140,7 +141,7 @@ final class Run<T> {
 		int slots = (step.standing != null && index != Standing.NONE) ? step.standing.slots(index) : line.share.slots;
 		return isAlone && this.plan.leavesReserve(slots - 1, step.occupied)
 				&& this.dispatcher.lines.lineOf(follower.task).equals(line.id)
-				&& this.dispatcher.gate().starts(line.id) > 1;
+				&& this.dispatcher.gate().starts(line.id) > step.claimed + step.followers + 1;
 	}
 
 	/** Returns false if the follower may need a worker for a slot of the reserve. */
@@ -208,6 +209,12 @@ final class Run<T> {
 		this.dispatcher.slots.occupied = end.occupied;
 		this.dispatcher.workers.reserved = end.reserved;
 		this.dispatcher.workers.calls = end.calls;
+		// A follower may have found its line closed by a slot that is free by now.
+		for (step = end; step != null && this.dispatcher.lines.isAnyAwaitingSlot(); step = step.previous) {
+			if (step.ended != null) {
+				this.dispatcher.lines.askThoseAwaitingSlotsOf(step.ended.line());
+			}
+		}
 		return started;
 	}
 
@@ -293,6 +300,9 @@ final class Run<T> {
 
 		private int claimed;
 
+		/** The tasks that have started in the slot of their key. */
+		private int followers;
+
 		/** Null unless scopes share the slots. */
 		private @Nullable Standing standing;
 
@@ -318,6 +328,7 @@ final class Run<T> {
 			this.reserved = previous.reserved - ((caller == Caller.NEW_WORKER) ? 1 : 0);
 			this.calls = previous.calls - ((caller == Caller.WORKER) ? 1 : 0);
 			this.claimed = previous.claimed;
+			this.followers = previous.followers;
 			this.waiting = previous.waiting;
 			this.standing = (previous.standing != null) ? new Standing(previous.standing) : null;
 		}

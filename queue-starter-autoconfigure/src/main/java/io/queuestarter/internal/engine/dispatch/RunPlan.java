@@ -41,8 +41,7 @@ record RunPlan<T>(List<ScopeState<T>> shares, List<List<Entry<T>>> tasks, int st
 		Collection<Turns.Waiter<T>> waiters = dispatcher.turns.equalWaiters();
 		ShareUsage usage = dispatcher.turns.usage;
 		boolean isShared = dispatcher.scoping.sharesSlots();
-		if (waiters == null || dispatcher.lines.isAnyAwaitingSlot()
-				|| !dispatcher.gate().isOnlyLaneLimit(dispatcher.slots)
+		if (waiters == null || dispatcher.lines.isLaneAwaited() || !dispatcher.gate().isOnlyLaneLimit(dispatcher.slots)
 				|| (isShared && usage.mayBeginReserve(waiters.stream().map((waiter) -> waiter.share.scope.name())))) {
 			return null;
 		}
@@ -51,7 +50,8 @@ record RunPlan<T>(List<ScopeState<T>> shares, List<List<Entry<T>>> tasks, int st
 		List<List<Entry<T>>> tasks = new ArrayList<>(count);
 		Standing standing = isShared ? new Standing(count) : null;
 		int starts = dispatcher.counts.stepsAboveLowMark();
-		boolean allowsStretches = length >= QUICK_LENGTH && !isShared && !dispatcher.isOrdered();
+		boolean allowsStretches = length >= QUICK_LENGTH && !isShared && !dispatcher.isOrdered()
+				&& !dispatcher.lines.isAnyAwaitingSlot();
 		for (Turns.Waiter<T> waiter : waiters) {
 			if (shares.size() == count) {
 				Objects.requireNonNull(standing).leaveOut(waiter.slots);

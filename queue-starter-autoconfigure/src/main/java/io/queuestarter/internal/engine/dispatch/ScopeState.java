@@ -26,6 +26,9 @@ final class ScopeState<T> {
 	/** The closed lines that a free slot of this scope may open, by their reason. */
 	final Map<Obstacle, SequencedSet<LineState<T>>> awaitingSlot = new EnumMap<>(Obstacle.class);
 
+	/** The number of those lines. */
+	int awaiting;
+
 	int slots;
 
 	/** Its tasks that wait for a slot, in task queues that are not paused. */

@@ -57,6 +57,14 @@ public enum Obstacle {
 		this.wait = wait;
 	}
 
+	/** Whether it forbids calls, instead of counting them. */
+	public boolean isPause() {
+		return switch (this) {
+			case PAUSE, PARTITION_PAUSE, SCOPE_PAUSE, OUTAGE, SCOPE_DELAY -> true;
+			default -> false;
+		};
+	}
+
 	/** Whether the records fill the buffer, so that no further ones are read. */
 	public boolean fillsBuffer() {
 		return this.wait == Wait.BRIEF;

@@ -29,6 +29,11 @@ public record Scope(@Nullable String key, @Nullable String tenant) {
 		return new Scope(null, tenant);
 	}
 
+	/** The records with a circuit key, whatever their tenant is; with null, the lane. */
+	public static Scope ofKey(@Nullable String key) {
+		return new Scope(key, null);
+	}
+
 	/** The scope in whose name its records get a fair share of the slots. */
 	public Scope share() {
 		return (this.key == null && this.tenant != null) ? this : ofTenant(name());
@@ -56,7 +61,7 @@ public record Scope(@Nullable String key, @Nullable String tenant) {
 
 	/** The next wider scope: the circuit key of a tenant, or else the lane. */
 	public Scope wider() {
-		return (this.key != null && kind() == Kind.TENANT) ? new Scope(this.key, null) : LANE;
+		return (this.key != null && kind() == Kind.TENANT) ? ofKey(this.key) : LANE;
 	}
 
 	/** This scope, and the next wider scope unless that is the lane. */

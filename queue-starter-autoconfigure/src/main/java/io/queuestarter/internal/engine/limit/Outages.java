@@ -139,6 +139,10 @@ public final class Outages implements Limit.Sorting<Delivery>, Limit.Counting<De
 		}
 	}
 
+	public boolean isTrial(Delivery delivery) {
+		return this.trials.containsKey(delivery);
+	}
+
 	/** Notes that the handler is about to get a record. */
 	public void calling(Delivery delivery) {
 		Trial trial = this.trials.isEmpty() ? null : this.trials.get(delivery);

@@ -494,8 +494,8 @@ public final class OutagePause {
 		if (paused) {
 			this.context.pauseLogLimit()
 				.warn(LOGGER,
-						"{} paused{}; one record per second is tried, and the {} resumes after the first success. "
-								+ "If the records themselves are bad, {}",
+						"{} paused{}; at most one record per second is tried, and the {} resumes after the first "
+								+ "success. If the records themselves are bad, {}",
 						subject(), (next.reason() != null) ? " after repeated failures, last: " + next.reason() : "",
 						(this.tenant != null) ? "tenant" : "queue",
 						this.context.settings().writesLetters()

@@ -27,6 +27,7 @@ import io.queuestarter.internal.engine.gate.Limit;
 import io.queuestarter.internal.engine.gate.Line;
 import io.queuestarter.internal.engine.gate.Obstacle;
 import io.queuestarter.internal.engine.gate.Scope;
+import io.queuestarter.internal.engine.gate.Usage;
 import io.queuestarter.internal.engine.limit.SilentTenants;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -121,6 +122,81 @@ class RunTests {
 
 		assertThat(this.ran).hasSize(TASKS / 5 * 4).noneMatch((task) -> task % 5 == 0);
 		assertThat(this.dispatcher.locksTaken()).isLessThan(TASKS / 20);
+	}
+
+	@Test
+	void scopeWithAllItsSlotsCostsTheOthersNoLock() {
+		open(250, 0, true);
+		this.isAsynchronous = (task) -> task % 5 == 0;
+		limitSlots(4, (line) -> line.scope().name().equals("0") ? line.scope() : null);
+		this.queue.submit(all().stream().filter(this.isAsynchronous::test).toList());
+		work();
+
+		this.queue.submit(all().stream().filter(this.isAsynchronous.negate()::test).toList());
+		work();
+		assertThat(this.ran).hasSize(TASKS / 5 * 4 + 4);
+		assertThat(this.dispatcher.locksTaken()).isLessThan(TASKS / 20);
+
+		releaseOneByOne(4);
+		assertThat(this.ran).containsExactlyInAnyOrderElementsOf(all());
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "0, 1", "5, 1", "5, 2", "50, 2" })
+	void freeSlotOfAScopeGoesToItsNextTaskAtOnce(int keys, int slotsOfTenant) {
+		open(250, keys, true);
+		this.isAsynchronous = (task) -> true;
+		limitSlots(slotsOfTenant, Line::scope);
+
+		submitAndWork();
+		releaseOneByOne(5 * slotsOfTenant);
+
+		assertThat(this.ran).containsExactlyInAnyOrderElementsOf(all());
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "acme", "bank" })
+	void slotOfAScopeGoesToTheNextLineIfTheOpenedOneLosesItsTask(String firstTenant) {
+		Scope bank = Scope.ofKey("bank");
+		this.dispatcher = new Dispatcher<>(10, 0, this.workers::add, this::run, () -> this.lowMarks++, null, null,
+				new Scoping<>((task) -> new Scope("bank", (task == 0) ? firstTenant : "t" + task), true, () -> 0));
+		this.queue = this.dispatcher.open(-1);
+		this.isAsynchronous = (task) -> true;
+		limitSlots(1, (line) -> bank);
+		this.queue.submit(0);
+		work();
+		this.queue.submit(List.of(1, 2));
+
+		this.dispatcher.release(this.keptSlots.remove());
+		this.queue.drop((task) -> task == 1);
+		work();
+
+		assertThat(this.ran).containsExactly(0, 2);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "0", "1", "3" })
+	void runStartsNoMoreTasksThanALimitHasGranted(int keys) {
+		open(250, keys, false);
+		this.dispatcher.gate().add(new Limit.Counting<>() {
+
+			private int left = 20;
+
+			@Override
+			public Grant grant(Line line) {
+				return new Grant(this.left, Obstacle.SCOPE_RATE);
+			}
+
+			@Override
+			public void started(Line line, Integer task, boolean wasHeld) {
+				this.left--;
+			}
+
+		});
+
+		submitAndWork();
+
+		assertThat(this.ran).hasSize(20);
 	}
 
 	@Test
@@ -288,6 +364,27 @@ class RunTests {
 			this.dispatcher.gate().add(new SilentTenants<>(this.dispatcher, (task) -> true, () -> 0));
 		}
 		this.queue = this.dispatcher.open(-1);
+	}
+
+	private void limitSlots(int slots, Function<Line, Scope> scopeOf) {
+		Usage usage = this.dispatcher.usage();
+		this.dispatcher.gate().add(new Limit<>() {
+
+			@Override
+			public Grant grant(Line line) {
+				Scope scope = scopeOf.apply(line);
+				return (scope != null) ? new Grant(slots - usage.slotsOf(scope), Obstacle.SCOPE_SLOTS, scope) : null;
+			}
+
+		});
+	}
+
+	private void releaseOneByOne(int mostAtOnce) {
+		while (!this.keptSlots.isEmpty()) {
+			assertThat(this.keptSlots).hasSizeLessThanOrEqualTo(mostAtOnce);
+			this.dispatcher.release(this.keptSlots.remove());
+			work();
+		}
 	}
 
 	private static Scoping<Integer> scoping(boolean hasTenants) {

@@ -258,6 +258,9 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 		if (2 * tenants.backlogIn(TenantState.PAUSED, TenantState.ZERO_RATE, TenantState.DOWN) > load.backlog()) {
 			return ", mostly because of paused tenants.";
 		}
+		if (2 * tenants.backlogIn(TenantState.BUSY) > load.backlog()) {
+			return ", mostly because busy services have asked for a delay.";
+		}
 		long limited = tenants.backlogIn(TenantState.BUSY, TenantState.UNKNOWN_RATE, TenantState.LIMITED);
 		if (2 * limited > load.backlog()) {
 			return ", mostly because of the limits of tenants.";
