@@ -477,20 +477,31 @@ final class World implements TimeSource {
 	}
 
 	void run(long millis) {
-		runUntil(millis, () -> false);
+		runAtMost(millis, () -> false);
 	}
 
 	/** Runs until all records are finished and committed, and fails if they are not. */
 	void finish(long mostMillis) {
-		runUntil(mostMillis, () -> millis() >= this.callsEnd && this.kafka.lag() == 0
+		runAtMost(mostMillis, () -> millis() >= this.callsEnd && this.kafka.lag() == 0
 				&& this.trips.stream().allMatch(Trip::isFinished));
 		run(1_000);
 		this.rules.atRest();
 	}
 
+	/** Runs until a condition holds, and fails if it does not in time. */
 	void runUntil(long mostMillis, BooleanSupplier isDone) {
+		if (!runAtMost(mostMillis, isDone)) {
+			throw new AssertionError("The condition does not hold after " + mostMillis + " ms");
+		}
+	}
+
+	/** Runs until a condition holds or the time is over, and returns whether it holds. */
+	boolean runAtMost(long mostMillis, BooleanSupplier isDone) {
 		long end = millis() + mostMillis;
-		while (millis() < end && !isDone.getAsBoolean()) {
+		while (!isDone.getAsBoolean()) {
+			if (millis() >= end) {
+				return false;
+			}
 			work();
 			this.events.runDue();
 			List.copyOf(this.instances).forEach(Instance::poll);
@@ -504,6 +515,7 @@ final class World implements TimeSource {
 			}
 			this.rules.requireKept();
 		}
+		return true;
 	}
 
 	/** One step of all threads but those of the consumers. */
