@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -71,18 +72,24 @@ final class Spellings {
 		this.seen = new NameCache<>(this.byName.size() + UNKNOWN_NAMES, this::meaningOf);
 	}
 
+	/**
+	 * A leading underscore stays, because stores mark their own fields with it, as in
+	 * {@code _version}. So does the case of a single letter, as in {@code t} and
+	 * {@code T}.
+	 */
 	static String fold(String name) {
-		StringBuilder folded = new StringBuilder(name.length());
+		StringBuilder folded = new StringBuilder(name.startsWith("_") ? "_" : "");
 		for (int index = 0; index < name.length(); index++) {
 			if (SEPARATORS.indexOf(name.charAt(index)) < 0) {
 				folded.append(name.charAt(index));
 			}
 		}
-		return folded.toString().toLowerCase(Locale.ROOT);
+		return (folded.length() == 1) ? name : folded.toString().toLowerCase(Locale.ROOT);
 	}
 
 	private static String withoutPrefix(String name) {
-		return fold(BOOLEAN_PREFIX.matcher(name).replaceFirst(""));
+		Matcher prefix = BOOLEAN_PREFIX.matcher(name);
+		return fold(prefix.find() ? name.substring(prefix.end()).toLowerCase(Locale.ROOT) : name);
 	}
 
 	JsonType.Bean bean() {

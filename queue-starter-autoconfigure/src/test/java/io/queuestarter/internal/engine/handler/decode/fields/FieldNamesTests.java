@@ -17,7 +17,6 @@ import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.springframework.kafka.support.converter.ConversionException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.databind.BeanDescription;
 import tools.jackson.databind.DeserializationConfig;
@@ -32,6 +31,8 @@ import tools.jackson.databind.deser.std.DelegatingDeserializer;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.databind.node.ObjectNode;
+
+import org.springframework.kafka.support.converter.ConversionException;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -61,6 +62,19 @@ class FieldNamesTests {
 		assertThat(List.of(JACKSON_2.readValue(utf8(json), type), JACKSON_3.readValue(utf8(json), type),
 				JACKSON_2.readValue(correct(JACKSON_2, json, type), type), read(JACKSON_3, json, type)))
 			.allSatisfy((value) -> assertThat(value.toString()).contains(payload));
+	}
+
+	@ParameterizedTest
+	@CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+			{'_version':7}                    | id=null, version=null, t=null, isX=null
+			{'_id':{'$oid':'65a1'},'ID':'a'}  | id=a, version=null, t=null, isX=null
+			{'T':1700000000}                  | id=null, version=null, t=null, isX=null
+			{'T':2,'t':1,'Version':3,'x':true} | id=null, version=3, t=1, isX=true
+			""")
+	void leadingUnderscoreOrSingleLetterMakesAnotherName(String json, String properties) throws Exception {
+		assertThat(List.of(read(JACKSON_3, json, Stored.class),
+				JACKSON_2.readValue(correct(JACKSON_2, json, Stored.class), Stored.class)))
+			.allSatisfy((value) -> assertThat(value).hasToString("Stored[" + properties + "]"));
 	}
 
 	@Test
@@ -166,6 +180,10 @@ class FieldNamesTests {
 		public Node left;
 
 		public Node right;
+
+	}
+
+	record Stored(String id, Long version, Long t, Boolean isX) {
 
 	}
 
