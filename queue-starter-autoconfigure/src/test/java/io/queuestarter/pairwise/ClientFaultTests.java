@@ -101,7 +101,7 @@ class ClientFaultTests {
 	@Test
 	void idleMemberThatWaitsInARebalanceIsCutOffOnlyWithoutABroker() {
 		this.world.kafka.awaitsMember = true;
-		this.world.runUntil(30_000, () -> this.instance.queue.findings().has(Finding.Kind.CUT_OFF));
+		this.world.runAtMost(30_000, () -> this.instance.queue.findings().has(Finding.Kind.CUT_OFF));
 		assertThat(this.instance.queue.findings().all()).isEmpty();
 		assertThat(this.instance.consumers).isOne();
 

@@ -151,7 +151,7 @@ class DeferredKeysTests {
 
 		this.world.deploy(setup);
 
-		this.world.runUntil(10_000, () -> owner().queue.figures().isPausedByOutage());
+		this.world.runAtMost(10_000, () -> owner().queue.figures().isPausedByOutage());
 		assertThat(owner().queue.figures().isPausedByOutage()).isFalse();
 	}
 

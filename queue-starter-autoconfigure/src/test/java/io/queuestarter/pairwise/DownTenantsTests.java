@@ -294,7 +294,7 @@ class DownTenantsTests {
 	}
 
 	private void run(long mostMillis, BooleanSupplier isDone) {
-		this.world.runUntil(mostMillis, () -> {
+		this.world.runAtMost(mostMillis, () -> {
 			Queue queue = this.world.instances.getFirst().queue;
 			this.pauses += (queue.figures().isPausedByOutage() && !this.isPaused) ? 1 : 0;
 			this.isPaused = queue.figures().isPausedByOutage();

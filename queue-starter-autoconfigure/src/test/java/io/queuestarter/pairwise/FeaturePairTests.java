@@ -604,7 +604,7 @@ class FeaturePairTests {
 		Queue queue = world.instances.get(0).queue;
 		world.runUntil(MINUTE, () -> world.started.size() == 100);
 
-		world.runUntil(MINUTE, queue.figures()::isPrioritySuspended);
+		world.runAtMost(MINUTE, queue.figures()::isPrioritySuspended);
 
 		assertThat(world.kafka.records(World.SIDE)).isNotEmpty();
 		assertThat(queue.figures().isPrioritySuspended()).isFalse();

@@ -113,7 +113,7 @@ class HeldKeysTests {
 			trip.looksLikeOutage = number % 9 == 1;
 		});
 
-		this.world.runUntil(120_000, this::isPaused);
+		this.world.runAtMost(120_000, this::isPaused);
 		assertThat(isPaused()).isFalse();
 
 		this.world.down.add("a");

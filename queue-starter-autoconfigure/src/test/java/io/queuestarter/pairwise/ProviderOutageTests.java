@@ -288,7 +288,7 @@ class ProviderOutageTests {
 	}
 
 	private void run(long mostMillis, BooleanSupplier isDone) {
-		this.world.runUntil(mostMillis, () -> {
+		this.world.runAtMost(mostMillis, () -> {
 			this.hasPaused |= queue().figures().isPausedByOutage();
 			return isDone.getAsBoolean();
 		});

@@ -55,11 +55,16 @@ public final class BacklogStrategies {
 
 	/** Creates strategies that make no room. */
 	public BacklogStrategies(Deferring deferring) {
+		this(deferring, List.of());
+	}
+
+	/** The same, for side partitions that can defer parties by these headers. */
+	public BacklogStrategies(Deferring deferring, List<String> partyHeaders) {
 		this.deferring = deferring;
 		this.ofSource = BacklogStrategy.NONE;
 		this.ofCopies = BacklogStrategy.NONE;
 		this.ofParties = BacklogStrategy.NONE;
-		this.partyHeaders = List.of();
+		this.partyHeaders = partyHeaders;
 		this.ordered = null;
 	}
 

@@ -29,19 +29,19 @@ import io.queuestarter.internal.engine.consumer.intake.IntakeLimits;
 import io.queuestarter.internal.engine.consumer.intake.LaneSorter;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
 import io.queuestarter.internal.engine.deferred.DeferredParties;
+import io.queuestarter.internal.engine.deferred.Deferring;
 import io.queuestarter.internal.engine.deferred.PartyRule;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
-import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
 import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 import io.queuestarter.internal.engine.delivery.range.Progress;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
-import io.queuestarter.internal.engine.ledger.DeferredKey;
 import io.queuestarter.internal.engine.reread.Pass;
+import io.queuestarter.internal.engine.room.BacklogStrategies;
 import io.queuestarter.testkit.Effort;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -120,8 +120,8 @@ class DeferredPartiesModelTests {
 				case 0 -> append(1 + this.random.nextInt(30));
 				case 1, 2, 3 -> poll(1 + this.random.nextInt(40));
 				case 4, 5, 6 -> sweep(1 + this.random.nextInt(30));
-				case 7, 8 -> parties().deferWhile(() -> this.random.nextInt(4) > 0);
-				case 9 -> parties().setBytes(this.random.nextInt(4) * 5_000L);
+				case 7, 8 -> parties().ifPresent((parties) -> parties.deferWhile(() -> this.random.nextInt(4) > 0));
+				case 9 -> parties().ifPresent((parties) -> parties.setBytes(this.random.nextInt(4) * 5_000L));
 				case 10, 11, 12 -> dispatch();
 				case 13, 14 -> this.commit = checkedCommit();
 				case 15 -> {
@@ -182,17 +182,17 @@ class DeferredPartiesModelTests {
 					(topic) -> TopicRole.side("trips"), new LaneSorter(dispatcher), new ByteBudget(10_000_000, () -> {
 					}), new IntakeCounts("test"), TimeSource.SYSTEM, () -> {
 					});
+			this.intake.setStrategies(new BacklogStrategies(Deferring.UNSUPPORTED, this.headers));
 
 			Progress stored = new Progress(this.commit.offset(), decode(this.commit),
 					this.commit.leaderEpoch().orElse(-1));
 			this.inherited += stored.above().deferred().size();
 			this.intake.begin(ID, stored, null, 0);
-			begin(stored.above().deferred());
+			begin();
 		}
 
 		/** As in Kafka's client, the position goes back to the end of the known epoch. */
-		private void begin(List<DeferredKey> stored) {
-			ranges().setBacklogs(new DeferredParties(ranges().last(), this.headers, stored, BacklogStrategy.NONE));
+		private void begin() {
 			int known = ranges().last().leaderEpoch();
 			long next = partition().reader().next();
 			this.position = this.log.headMap(next)
@@ -204,7 +204,7 @@ class DeferredPartiesModelTests {
 				.orElse(next);
 			if (this.position < next) {
 				this.intake.rewind(partition(), this.position);
-				begin(ranges().progress().above().deferred());
+				begin();
 			}
 		}
 
@@ -232,8 +232,8 @@ class DeferredPartiesModelTests {
 
 		private void dispatch() {
 			this.nanos += this.random.nextLong(TimeUnit.SECONDS.toNanos(2));
-			parties().dispatch(() -> true, (record, take) -> this.intake.admitAgain(partition(), record, take),
-					this.nanos);
+			parties().ifPresent((parties) -> parties.dispatch(() -> true,
+					(record, take) -> this.intake.admitAgain(partition(), record, take), this.nanos));
 		}
 
 		private void finish(int count) {
@@ -290,8 +290,9 @@ class DeferredPartiesModelTests {
 			return partition().ranges();
 		}
 
-		private DeferredParties parties() {
-			return (DeferredParties) ranges().backlogs();
+		/** Empty for an owner that has no headers, and has inherited no party. */
+		private Optional<DeferredParties> parties() {
+			return Optional.ofNullable(this.intake.strategies().partiesOf(ID));
 		}
 
 	}
