@@ -58,7 +58,7 @@ public final class BacklogStrategies {
 		this(deferring, List.of());
 	}
 
-	/** The same, for side partitions that can defer parties by these headers. */
+	/** Creates strategies that make no room, but know the headers that name parties. */
 	public BacklogStrategies(Deferring deferring, List<String> partyHeaders) {
 		this.deferring = deferring;
 		this.ofSource = BacklogStrategy.NONE;
