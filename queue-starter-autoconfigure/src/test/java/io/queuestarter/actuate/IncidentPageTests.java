@@ -90,7 +90,8 @@ class IncidentPageTests extends BrowserVisits {
 		PlaywrightAssertions.assertThat(instances).containsText("1.4.0");
 		PlaywrightAssertions.assertThat(instances).containsText("1.5.0");
 		PlaywrightAssertions.assertThat(instances).not().containsText("unknown");
-		instances.scrollIntoViewIfNeeded();
+		// Unlike scrollIntoViewIfNeeded, this survives a refresh of the table.
+		instances.hover();
 		look(page, "incident-versions");
 		page.evaluate("scrollTo(0, 0)");
 	}
