@@ -129,6 +129,7 @@ public final class ConsumerWiring {
 						(now) -> starter.waiting().isEmpty() ? PollStep.NO_DEADLINE : PartitionStarter.ASK_AGAIN_NANOS),
 				deniedTopics::askIfDue,
 				retentionLoss::checkPositionsIfDue,
+				results::rewindTruncatedIfDue,
 				(now) -> starter.notePositions(positionOf),
 
 				// 4. Choose where each partition is read, so that old records that fresh-first jumps over

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
@@ -33,6 +34,8 @@ final class PollResults {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(PollResults.class);
 
+	private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
 	private final Consumer<?, ?> consumer;
 
 	private final Intake intake;
@@ -47,6 +50,8 @@ final class PollResults {
 
 	/** Polled, but not yet passed to the listener. */
 	private @Nullable ConsumerRecords<byte[], byte[]> awaitingListener;
+
+	private long checkedNanos;
 
 	PollResults(Consumer<?, ?> consumer, Intake intake, Positions positions, RetentionLoss retentionLoss,
 			RecreatedTopicDetector recreatedTopics, PartitionRevoker revoker) {
@@ -98,6 +103,32 @@ final class PollResults {
 		}
 	}
 
+	/**
+	 * Finds truncated logs that no poll can show: a partition is full, and the records
+	 * that would free it cannot be fetched again. Kafka's client also moves the position
+	 * of a paused partition back.
+	 */
+	void rewindTruncatedIfDue(long nowNanos) {
+		if (Math.abs(nowNanos - this.checkedNanos) < CHECK_NANOS) {
+			return;
+		}
+		this.checkedNanos = nowNanos;
+		for (OwnedPartition owned : List.copyOf(this.intake.partitions())) {
+			long position = (owned.reader().isPositioned() && this.intake.flowControl().isPaused(owned.reader()))
+					? this.positions.of(owned.id()) : -1;
+			if (position >= 0 && position < owned.reader().next() && owned.hasDropped()) {
+				logTruncation(owned, position);
+				this.intake.rewind(owned, position);
+			}
+		}
+	}
+
+	private static void logTruncation(OwnedPartition owned, long offset) {
+		LOGGER.warn(
+				"The log of '{}' no longer reaches offset {}: it was truncated or recreated, or the commit was wrong. Its records run from offset {} on, perhaps again",
+				owned.id(), owned.reader().next(), offset);
+	}
+
 	/** Adds records that the container passed to the listener. */
 	void accept(ConsumerRecords<byte[], byte[]> polled) {
 		ConsumerRecords<byte[], byte[]> records = withoutRewound(polled);
@@ -107,9 +138,7 @@ final class PollResults {
 			OwnedPartition owned = this.intake.partition(partition);
 			long first = records.records(partition).get(0).offset();
 			if (owned != null && first < owned.reader().next()) {
-				LOGGER.warn(
-						"The log of '{}' no longer reaches offset {}: it was truncated or recreated, or the commit was wrong. Its records run from offset {} on, perhaps again",
-						partition, owned.reader().next(), first);
+				logTruncation(owned, first);
 			}
 			// A jump back to offset 0 suggests that the topic was recreated.
 			if (first == 0 && owned != null && owned.reader().expectedPosition() > 0) {
