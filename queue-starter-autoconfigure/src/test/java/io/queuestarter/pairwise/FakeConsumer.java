@@ -244,7 +244,13 @@ final class FakeConsumer implements InvocationHandler {
 					.mapToLong(ConsumerRecord::offset)
 					.filter((end) -> end < offset.offset())
 					.findFirst()
-					.orElse(offset.offset());
+					.orElse(Math.min(offset.offset(), this.kafka.log(partition).size()));
+	}
+
+	void rewind(TopicPartition partition, long end) {
+		if (this.positions.getOrDefault(partition, 0L) > end) {
+			seek(partition, end);
+		}
 	}
 
 	private void seek(TopicPartition partition, long offset) {
@@ -380,7 +386,8 @@ final class FakeConsumer implements InvocationHandler {
 		List<TopicPartition> added = new ArrayList<>();
 		this.kafka.targets.forEach((partition, target) -> {
 			if (target == this && this.kafka.owners.putIfAbsent(partition, this) == null) {
-				seek(partition, this.kafka.commits.getOrDefault(partition, new OffsetAndMetadata(0)).offset());
+				seek(partition,
+						validated(partition, this.kafka.commits.getOrDefault(partition, new OffsetAndMetadata(0))));
 				added.add(partition);
 			}
 		});

@@ -241,6 +241,16 @@ final class FakeKafka {
 		return record;
 	}
 
+	/**
+	 * A new leader lacks the end of a log. Kafka's client notices that by the leader
+	 * epoch, and goes back.
+	 */
+	void truncate(TopicPartition partition, int end) {
+		log(partition).subList(end, log(partition).size()).clear();
+		this.epoch++;
+		Stream.concat(this.members.stream(), this.readers.stream()).forEach((each) -> each.rewind(partition, end));
+	}
+
 	void answer() {
 		for (int count = this.answers.size(); count > 0; count--) {
 			this.answers.remove().run();

@@ -1,5 +1,6 @@
 package io.queuestarter.pairwise;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -29,6 +30,11 @@ final class Setup {
 
 	/** Further queues in each process, which only count. */
 	int otherQueues;
+
+	/**
+	 * Caps retry delays to keep lives short, but not those within the default attempts.
+	 */
+	Duration longestDelay = Duration.ofSeconds(6);
 
 	/** The application's bean, or null. */
 	QueueCircuitKey circuitKey;

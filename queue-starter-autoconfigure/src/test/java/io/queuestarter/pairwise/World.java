@@ -82,7 +82,7 @@ final class World implements TimeSource {
 	final Set<String> down = new HashSet<>();
 
 	/** What a service throws while it is down. */
-	Supplier<IOException> outage = () -> new IOException("Service is down");
+	Supplier<Exception> outage = () -> new IOException("Service is down");
 
 	/** Tenants whose service does not answer. */
 	final Set<String> hanging = new HashSet<>();
@@ -189,18 +189,15 @@ final class World implements TimeSource {
 	}
 
 	private QueueSettings settings(Setup setup) {
-		return seeded(Settings.of(setup.keys, setup.keys.containsKey("batch.size")), this.random);
+		return seeded(Settings.of(setup.keys, setup.keys.containsKey("batch.size")), setup.longestDelay, this.random);
 	}
 
 	/** The retry delays follow from the seed, too. */
-	private static QueueSettings seeded(QueueSettings settings, SplittableRandom random) {
+	private static QueueSettings seeded(QueueSettings settings, Duration longest, SplittableRandom random) {
 		LaneSettings lanes = settings.lanes();
 		Map<String, QueueSettings> served = new LinkedHashMap<>();
-		lanes.served().forEach((name, lane) -> served.put(name, seeded(lane, random)));
+		lanes.served().forEach((name, lane) -> served.put(name, seeded(lane, longest, random)));
 		QueueProperties.Retry retry = settings.properties().retry();
-		// Delays are capped to keep lives short, but not those within the default
-		// attempts.
-		Duration longest = Duration.ofSeconds(6);
 		Backoff backoff = new Backoff(retry.initialInterval(), retry.multiplier(), longest, retry.jitter(),
 				random::nextDouble);
 		return settings
