@@ -6,6 +6,9 @@ enum Activity {
 	/** It uses a processor, or would if one were free. */
 	RUNS,
 
+	/** It waits in native code, where a virtual thread keeps its carrier. */
+	PINNED,
+
 	/** It waits to enter a {@code synchronized} block. */
 	BLOCKED,
 

@@ -97,7 +97,6 @@ public final class LaneGate implements CallGate, Limiter, AutoCloseable {
 
 	LaneSample sample(long nanos) {
 		LaneSample sample = new LaneSample(this.costs.medianNanos(), this.lane.timeout().get().toNanos());
-		this.watch.probe().beginSample(this.isHolding);
 		this.workers.forEach((worker) -> sample.add(worker, worker.sample(nanos)));
 		return sample;
 	}

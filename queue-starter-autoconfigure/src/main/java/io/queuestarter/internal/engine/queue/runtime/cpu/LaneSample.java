@@ -27,6 +27,9 @@ final class LaneSample {
 	/** Other computing workers whose call costs much more than most. */
 	int unusual;
 
+	/** Workers that wait, but keep their carrier. */
+	int pinned;
+
 	long longestWaitNanos;
 
 	private int blocked;
@@ -42,6 +45,7 @@ final class LaneSample {
 		if (activity == Activity.RUNS) {
 			this.running.add(worker);
 		}
+		this.pinned += (activity == Activity.PINNED) ? 1 : 0;
 		this.blocked += (activity == Activity.BLOCKED) ? 1 : 0;
 		if (!worker.computes()) {
 			return;

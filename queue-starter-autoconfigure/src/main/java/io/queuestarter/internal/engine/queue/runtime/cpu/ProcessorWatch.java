@@ -192,7 +192,7 @@ public final class ProcessorWatch implements AutoCloseable {
 			LaneSample sample = samples.get(lane);
 			int leftByOthers = this.processors - (this.running - sample.running.size());
 			active.get(lane).follow(sample, Math.max(equalShare, leftByOthers), nanos);
-			runningVirtual += active.get(lane).isVirtual() ? sample.running.size() : 0;
+			runningVirtual += active.get(lane).isVirtual() ? sample.running.size() + sample.pinned : 0;
 		}
 		this.carriers.replace(runningVirtual, this.nanoTime.getAsLong());
 	}

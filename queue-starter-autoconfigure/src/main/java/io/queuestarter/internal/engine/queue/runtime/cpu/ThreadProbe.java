@@ -19,26 +19,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class ThreadProbe {
 
-	/** Stack traces are costly, so a sample takes only this many that show no I/O. */
-	private static final int MAX_FUTILE_TRACES = 2;
-
-	/** Samples between two such traces of one thread. */
-	private static final int TRACE_INTERVAL = 10;
-
 	private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
 	private static final ThreadLocal<Platform> PLATFORM = ThreadLocal.withInitial(Platform::new);
 
-	private int futileTraces;
+	private final Carriers carriers = new Carriers();
 
 	/** Returns the probe of the current thread. */
 	Supplier<Activity> ofCurrent(boolean isVirtual) {
-		return isVirtual ? new Virtual() : PLATFORM.get();
-	}
-
-	/** Begins the sample of a lane. Traces only matter if it holds calls back. */
-	void beginSample(boolean isHolding) {
-		this.futileTraces = isHolding ? 0 : MAX_FUTILE_TRACES;
+		Thread thread = Thread.currentThread();
+		return isVirtual ? () -> ofVirtual(thread) : PLATFORM.get();
 	}
 
 	private static Activity stateOf(Thread thread) {
@@ -49,43 +39,19 @@ final class ThreadProbe {
 		};
 	}
 
-	/** A virtual thread parks for sockets, but not for files, pipes and name lookups. */
-	private final class Virtual implements Supplier<Activity> {
+	/**
+	 * A virtual thread parks for sockets, but not for files, name lookups and libraries.
+	 */
+	private Activity ofVirtual(Thread thread) {
+		Activity state = stateOf(thread);
+		Carriers.Carrier carrier = (state == Activity.RUNS) ? this.carriers.inNativeCode(thread) : null;
+		return (carrier != null && (carrier.isIdle() || isInIo(thread))) ? Activity.PINNED : state;
+	}
 
-		private final Thread thread = Thread.currentThread();
-
-		private int samplesUntilTrace;
-
-		private boolean wasInIo;
-
-		@Override
-		public Activity get() {
-			Activity state = stateOf(this.thread);
-			if (state != Activity.RUNS) {
-				return state;
-			}
-			this.samplesUntilTrace = Math.max(0, this.samplesUntilTrace - 1);
-			// Only a stack trace tells I/O from computing. A thread that was in I/O is
-			// traced again at once, to notice when it leaves. Any other is traced rarely,
-			// and otherwise counts as computing.
-			boolean mayTrace = this.samplesUntilTrace == 0 && ThreadProbe.this.futileTraces < MAX_FUTILE_TRACES;
-			if (this.wasInIo || mayTrace) {
-				this.wasInIo = isInIo();
-				if (this.wasInIo) {
-					return Activity.WAITS;
-				}
-				ThreadProbe.this.futileTraces++;
-				this.samplesUntilTrace = TRACE_INTERVAL;
-			}
-			return state;
-		}
-
-		private boolean isInIo() {
-			StackTraceElement[] stack = this.thread.getStackTrace();
-			return stack.length > 0 && stack[0].isNativeMethod()
-					&& Stream.of("java.io.", "java.net.", "sun.nio.").anyMatch(stack[0].getClassName()::startsWith);
-		}
-
+	private static boolean isInIo(Thread thread) {
+		StackTraceElement[] stack = thread.getStackTrace();
+		return stack.length > 0 && stack[0].isNativeMethod()
+				&& Stream.of("java.io.", "java.net.", "sun.nio.").anyMatch(stack[0].getClassName()::startsWith);
 	}
 
 	/** A platform thread in native code waits, unless Linux says that it runs. */

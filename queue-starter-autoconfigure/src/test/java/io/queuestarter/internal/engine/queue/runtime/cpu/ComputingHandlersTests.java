@@ -1,14 +1,23 @@
 package io.queuestarter.internal.engine.queue.runtime.cpu;
 
 import java.io.IOException;
+import java.io.OutputStream;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.ValueLayout;
+import java.lang.invoke.MethodHandle;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.zip.DeflaterOutputStream;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -34,7 +43,7 @@ class ComputingHandlersTests {
 	private final String otherTopic = Broker.newTopic("beside-computing", 1);
 
 	@ParameterizedTest
-	@ValueSource(classes = { Computing.class, ComputingBatches.class })
+	@ValueSource(classes = { Computing.class, ComputingBatches.class, Compressing.class })
 	void anotherQueueRunsWhileTheBacklogWaitsWithoutSlots(Class<?> type) throws IOException {
 		int size = (type == ComputingBatches.class) ? 2 : 1;
 		QueueApp.Builder builder = (size > 1) ? app(type).with("kafka-queue.listeners.busy.batch.size", size)
@@ -63,6 +72,19 @@ class ComputingHandlersTests {
 			QueueApp.eventually().until(() -> handlers.calls.get() == RECORDS);
 
 			assertThat(app.queue("busy").figures().inFlight()).isEqualTo(RECORDS);
+		}
+	}
+
+	@Test
+	@EnabledOnOs({ OS.LINUX, OS.MAC })
+	void callsThatWaitInANativeLibraryGetAllSlots() throws IOException {
+		Broker.sendNumbers(this.topic, 1, 106);
+
+		try (QueueApp app = app(Sleeping.class).start(); Handlers handlers = app.bean(Handlers.class)) {
+			QueueApp.eventually().until(() -> handlers.calls.get() == 106);
+
+			assertThat(app.queue("busy").outcomes().timedOutCount()).isZero();
+			sendToOtherQueue(handlers, 1);
 		}
 	}
 
@@ -134,6 +156,43 @@ class ComputingHandlersTests {
 		@QueueListener(id = "busy", topics = "${topic}", groupId = "${topic}")
 		void handle(List<String> values) {
 			compute();
+		}
+
+	}
+
+	static class Compressing extends Handlers {
+
+		private final byte[] noise = new byte[1 << 20];
+
+		Compressing() {
+			new Random(1).nextBytes(this.noise);
+		}
+
+		@QueueListener(id = "busy", topics = "${topic}", groupId = "${topic}")
+		void handle(String value) throws IOException {
+			this.calls.incrementAndGet();
+			try (OutputStream zip = new DeflaterOutputStream(OutputStream.nullOutputStream())) {
+				while (!this.isClosed) {
+					zip.write(this.noise);
+				}
+			}
+		}
+
+	}
+
+	static class Sleeping extends Handlers {
+
+		@SuppressWarnings("restricted")
+		private final MethodHandle usleep = Linker.nativeLinker()
+			.downcallHandle(Linker.nativeLinker().defaultLookup().findOrThrow("usleep"),
+					FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_INT));
+
+		@QueueListener(id = "busy", topics = "${topic}", groupId = "${topic}")
+		void handle(String value) throws Throwable {
+			this.calls.incrementAndGet();
+			while (!this.isClosed) {
+				this.usleep.invoke(200_000);
+			}
 		}
 
 	}

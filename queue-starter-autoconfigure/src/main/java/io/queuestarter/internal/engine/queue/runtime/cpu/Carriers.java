@@ -1,0 +1,83 @@
+package io.queuestarter.internal.engine.queue.runtime.cpu;
+
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadInfo;
+import java.lang.management.ThreadMXBean;
+import java.util.HashMap;
+import java.util.Map;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.base.clock.TimeSource;
+
+/**
+ * Looks at the carriers of virtual threads, because the JVM measures processor time only
+ * for platform threads. <em>Not thread-safe.</em>
+ */
+final class Carriers {
+
+	private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
+
+	private final Map<String, Carrier> byName = new HashMap<>();
+
+	/** The carrier on which a virtual thread is in native code, or null. */
+	@Nullable Carrier inNativeCode(Thread virtual) {
+		// Only this text names it, as in
+		// "VirtualThread[#7]/runnable@ForkJoinPool-1-worker-2".
+		String text = virtual.toString();
+		int at = text.indexOf('@', text.lastIndexOf(']'));
+		String name = text.substring(at + 1);
+		Carrier carrier = (at >= 0) ? this.byName.computeIfAbsent(name, Carriers::find) : null;
+		ThreadInfo info = (carrier != null) ? THREADS.getThreadInfo(carrier.id) : null;
+		if (info == null) {
+			// The pool reuses the name of a carrier that has ended.
+			this.byName.remove(name);
+		}
+		return (info != null && info.isInNative()) ? carrier : null;
+	}
+
+	private static @Nullable Carrier find(String name) {
+		for (ThreadInfo info : THREADS.getThreadInfo(THREADS.getAllThreadIds())) {
+			if (info != null && info.getThreadName().equals(name)) {
+				return new Carrier(info.getThreadId());
+			}
+		}
+		return null;
+	}
+
+	/** One carrier, and the part of a processor that it has used lately. */
+	static final class Carrier {
+
+		/** A thread that computes gets more, unless 20 want each processor. */
+		private static final double IDLE_USAGE = 0.05;
+
+		/** The average covers about this time, in which even such a thread has a turn. */
+		private static final double AVERAGED_NANOS = 100_000_000;
+
+		private final long id;
+
+		private long cpuNanos;
+
+		private long lookedNanos = TimeSource.SYSTEM.nanoTime();
+
+		/** It counts as busy until it has been watched for a while. */
+		private double usage = 2 * IDLE_USAGE;
+
+		Carrier(long id) {
+			this.id = id;
+			this.cpuNanos = THREADS.getThreadCpuTime(id);
+		}
+
+		boolean isIdle() {
+			long cpu = THREADS.getThreadCpuTime(this.id);
+			long now = TimeSource.SYSTEM.nanoTime();
+			double nanos = Math.max(1, now - this.lookedNanos);
+			this.usage += ((cpu - this.cpuNanos) / nanos - this.usage) * Math.min(1, nanos / AVERAGED_NANOS);
+			this.cpuNanos = cpu;
+			this.lookedNanos = now;
+			return cpu >= 0 && this.usage < IDLE_USAGE;
+		}
+
+	}
+
+}
