@@ -59,8 +59,13 @@ final class FakeHeap extends Heap {
 	}
 
 	@Override
-	protected Usage usage() {
-		return new Usage(MAX, this.old + this.young, this.old, this.collections);
+	protected long maxBytes() {
+		return MAX;
+	}
+
+	@Override
+	protected long usedBytes() {
+		return this.old + this.young;
 	}
 
 	@Override

@@ -186,8 +186,7 @@ public final class ConcurrencyLimit {
 		}
 		this.successes.add(startedNanos, nowNanos);
 		HeapLimit heap = this.heapLimit;
-		if (heap != null) {
-			heap.succeeded(nowNanos - startedNanos);
+		if (heap != null && heap.succeeded(nowNanos)) {
 			updateHeapLimit(nowNanos);
 		}
 	}
@@ -197,13 +196,11 @@ public final class ConcurrencyLimit {
 	 * @param startsLow whether to begin with a few tasks instead of the maximum
 	 */
 	public void watchHeap(Heap heap, boolean startsLow, long nowNanos) {
-		HeapLimit first = new HeapLimit(heap, this.dispatcher.inFlight(), startsLow, nowNanos);
-		change(() -> {
-			HeapLimit current = this.heapLimit;
-			if (current == null || (startsLow && current.tasks() == Integer.MAX_VALUE)) {
-				this.heapLimit = first;
-			}
-		});
+		HeapLimit current = this.heapLimit;
+		if (current == null || (startsLow && current.tasks() == Integer.MAX_VALUE)) {
+			HeapLimit first = new HeapLimit(heap, this.dispatcher.inFlight(), startsLow, nowNanos);
+			change(() -> this.heapLimit = first);
+		}
 	}
 
 	/** Stops watching the heap, unless tasks have filled it. */
@@ -227,14 +224,9 @@ public final class ConcurrencyLimit {
 	/** Call it without the lock, because it may wait for a garbage collection. */
 	private void updateHeapLimit(long nowNanos) {
 		HeapLimit heap = this.heapLimit;
-		if (heap != null && heap.isDue(nowNanos)) {
-			heap.update(this.dispatcher.inFlight(), this.dispatcher.waiting() > 0, this.maxLimit,
-					this.successes.slowestNanos(nowNanos), nowNanos);
-			change(() -> {
-				if (heap.isObsolete(nowNanos)) {
-					this.heapLimit = null;
-				}
-			});
+		if (heap != null
+				&& !heap.update(this.dispatcher.inFlight(), this.dispatcher.waiting() > 0, this.maxLimit, nowNanos)) {
+			change(() -> this.heapLimit = (this.heapLimit == heap) ? null : this.heapLimit);
 		}
 	}
 

@@ -1,74 +1,62 @@
 package io.queuestarter.internal.engine.dispatch.limit;
 
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.base.clock.TimeSource;
 
 /**
- * The heap, as the {@link HeapLimit}s of all lanes and queues share it. It spaces their
- * garbage collections, and their trials of a higher limit. <em>Thread-safe.</em>
+ * The heap of this JVM, as the {@link HeapLimit}s of all lanes and queues share it. It is
+ * read only after repeated crashes. <em>Thread-safe.</em>
  */
-public abstract class Heap {
+public class Heap {
 
 	/** If a collection takes 100 ms, we ask for the next after 3 s at the earliest. */
 	private static final int REST_FACTOR = 30;
 
 	private static final long MIN_REST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-	private static final long TURN_NANOS = TimeUnit.MINUTES.toNanos(1);
+	/** For so long, the result of a collection also serves the other lanes. */
+	private static final long FRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
 	@GuardedBy("this")
-	private long restsUntilNanos;
+	private long collectedNanos;
+
+	/** The duration of the last collection, or -1. */
+	@GuardedBy("this")
+	private long tookNanos = -1;
 
 	@GuardedBy("this")
-	private @Nullable Long lastTurnNanos;
+	private long liveBytes;
 
-	/** Volatile; written under this object's lock. */
-	private volatile @Nullable Usage collected;
+	protected long maxBytes() {
+		return Runtime.getRuntime().maxMemory();
+	}
 
-	/** The current figures. Reading them causes no garbage collection. */
-	protected abstract Usage usage();
+	/** The size of all objects, including garbage. */
+	protected long usedBytes() {
+		return Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
+	}
 
 	/** Collects all garbage, and returns how many nanoseconds that took. */
-	protected abstract long collect();
+	protected long collect() {
+		long start = TimeSource.SYSTEM.nanoTime();
+		System.gc();
+		return TimeSource.SYSTEM.nanoTime() - start;
+	}
 
-	/** Collects all garbage, unless we have done so too recently. */
-	synchronized void collectIfRested(long nowNanos) {
-		if (this.collected == null || nowNanos - this.restsUntilNanos >= 0) {
-			this.restsUntilNanos = nowNanos + Math.max(MIN_REST_NANOS, REST_FACTOR * collect());
-			this.collected = usage();
+	/** The used bytes after a collection, unless it is too soon for another. */
+	synchronized OptionalLong liveBytes(long nowNanos) {
+		if (this.tookNanos < 0
+				|| nowNanos - this.collectedNanos >= Math.max(MIN_REST_NANOS, REST_FACTOR * this.tookNanos)) {
+			this.collectedNanos = nowNanos;
+			this.tookNanos = collect();
+			this.liveBytes = usedBytes();
 		}
-	}
-
-	/**
-	 * The figures after the last collection that we have asked for, or null before it.
-	 */
-	@Nullable Usage collected() {
-		return this.collected;
-	}
-
-	/**
-	 * Returns when a lane may try a higher limit again. Lanes take turns, so that one
-	 * with light calls can rise while one with heavy calls does not.
-	 */
-	synchronized long reserveTurn(long nowNanos) {
-		Long last = this.lastTurnNanos;
-		long turn = ((last != null && last - nowNanos > 0) ? last : nowNanos) + TURN_NANOS;
-		this.lastTurnNanos = turn;
-		return turn;
-	}
-
-	/**
-	 * The heap at one moment.
-	 *
-	 * @param maxBytes the size that the heap may reach
-	 * @param usedBytes all objects, including garbage
-	 * @param keptBytes the objects that the last collection has kept, and large new ones.
-	 * After a collection of young objects only, they include old garbage
-	 * @param collections number of garbage collections so far
-	 */
-	public record Usage(long maxBytes, long usedBytes, long keptBytes, long collections) {
+		return (nowNanos - this.collectedNanos <= this.tookNanos + FRESH_NANOS) ? OptionalLong.of(this.liveBytes)
+				: OptionalLong.empty();
 	}
 
 }

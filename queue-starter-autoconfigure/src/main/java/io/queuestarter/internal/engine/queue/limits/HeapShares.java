@@ -12,7 +12,6 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.consumer.intake.HeapShare;
 import io.queuestarter.internal.engine.dispatch.limit.Heap;
-import io.queuestarter.internal.engine.dispatch.limit.JvmHeap;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 
 /**
@@ -62,7 +61,7 @@ public final class HeapShares {
 	 * @param heapBytes its size, or {@link Long#MAX_VALUE} if it limits nothing
 	 */
 	public HeapShares(long heapBytes) {
-		this(heapBytes, (heapBytes != Long.MAX_VALUE) ? new JvmHeap() : null);
+		this(heapBytes, (heapBytes != Long.MAX_VALUE) ? new Heap() : null);
 	}
 
 	public HeapShares(long heapBytes, @Nullable Heap heap) {
