@@ -31,9 +31,6 @@ public enum LibraryVersion {
 	/** Resilience4j's circuit breaker. */
 	CIRCUIT_BREAKER("resilience4j-circuitbreaker", 2, 2, "io.github.resilience4j.circuitbreaker.CircuitBreaker"),
 
-	/** Resilience4j's rate limiter. */
-	RATE_LIMITER("resilience4j-ratelimiter", 2, 2, "io.github.resilience4j.ratelimiter.RateLimiter"),
-
 	/** Micrometer's meters. */
 	MICROMETER("micrometer-core", 1, 14, "io.micrometer.core.instrument.MeterRegistry"),
 

@@ -106,6 +106,22 @@ public final class RateLimiter<T> {
 		this.filledNanos = nowNanos;
 	}
 
+	/** Creates a limiter for {@link #tryStart}, which limits only the number of tasks. */
+	public static <T> RateLimiter<T> ofTasks(double perSecond, long nowNanos) {
+		return new RateLimiter<>(new Rate(perSecond, Double.MAX_VALUE, Double.MAX_VALUE), (task) -> 0, (task) -> 0,
+				nowNanos);
+	}
+
+	/** Refills, and deducts a task that no dispatcher runs, if it may start now. */
+	public boolean tryStart(T task, long nowNanos) {
+		fill(1, nowNanos, 1);
+		boolean mayStart = available() > 0;
+		if (mayStart) {
+			started(task);
+		}
+		return mayStart;
+	}
+
 	/** Whether it limits any dispatcher. */
 	public boolean isInUse() {
 		return !this.dispatchers.isEmpty();

@@ -2,8 +2,6 @@ package io.queuestarter.internal.control.jobs.run;
 
 import java.time.Duration;
 
-import io.github.resilience4j.ratelimiter.RateLimiter;
-import io.github.resilience4j.ratelimiter.RateLimiterConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +16,7 @@ import io.queuestarter.internal.control.jobs.model.SkipReason;
 import io.queuestarter.internal.control.jobs.move.MoveResult;
 import io.queuestarter.internal.control.jobs.move.Mover;
 import io.queuestarter.internal.control.jobs.resolved.ResolvedLog;
+import io.queuestarter.internal.engine.dispatch.RateLimiter;
 
 /**
  * Main loop of a job: moves dead letters, oldest first, and commits which are resolved.
@@ -77,7 +76,7 @@ final class LetterLoop {
 
 	private final FirstLetters firstLetters;
 
-	private final @Nullable RateLimiter limiter;
+	private final @Nullable RateLimiter<DeadLetter> limiter;
 
 	private long startedMoves;
 
@@ -119,23 +118,8 @@ final class LetterLoop {
 		this.next = new NextLetters(feed, (letter) -> !isMovedEarly(letter) && selection.isToMove(letter), journal,
 				this.time);
 		this.firstLetters = firstLetters;
-		this.limiter = limiter(job.request().rate());
-	}
-
-	/**
-	 * Splits the rate into ten portions per second, or single dead letters for low rates.
-	 */
-	private static @Nullable RateLimiter limiter(int rate) {
-		if (rate <= 0) {
-			return null;
-		}
-		int portion = Math.max(1, rate / 10);
-		return RateLimiter.of("merge",
-				RateLimiterConfig.custom()
-					.limitForPeriod(portion)
-					.limitRefreshPeriod(Duration.ofNanos(1_000_000_000L * portion / rate))
-					.timeoutDuration(Duration.ZERO)
-					.build());
+		this.limiter = (job.request().rate() > 0) ? RateLimiter.ofTasks(job.request().rate(), this.time.nanoTime())
+				: null;
 	}
 
 	/** Runs the job. Even if it fails, it tries to commit the resolved offsets. */
@@ -306,7 +290,8 @@ final class LetterLoop {
 	private boolean mayMove(DeadLetter letter) {
 		return this.firstLetters.allowsNext(this.startedMoves)
 				&& this.mover.inFlight() + this.resolved.unsaved() < this.batch && this.mover.hasCapacity()
-				&& this.journal.allows(letter) && (this.limiter == null || this.limiter.acquirePermission());
+				&& this.journal.allows(letter)
+				&& (this.limiter == null || this.limiter.tryStart(letter, this.time.nanoTime()));
 	}
 
 	private void collect() {
