@@ -56,7 +56,7 @@ public final class OperationGuard implements OperationInvokerAdvisor {
 	 */
 	private static final Set<String> NON_BLANK_PARAMETERS = Set.of("target", "duration");
 
-	private static final ThreadLocal<@Nullable SecurityContext> USER = new ThreadLocal<>();
+	private static final ScopedValue<@Nullable SecurityContext> USER = ScopedValue.newInstance();
 
 	/**
 	 * The user of the operation that runs on this thread, or null. A parameter for the
@@ -64,7 +64,7 @@ public final class OperationGuard implements OperationInvokerAdvisor {
 	 * @return the user
 	 */
 	public static @Nullable SecurityContext currentUser() {
-		return USER.get();
+		return USER.isBound() ? USER.get() : null;
 	}
 
 	@Override
@@ -120,8 +120,8 @@ public final class OperationGuard implements OperationInvokerAdvisor {
 				return new WebEndpointResponse<>(ALLOWED);
 			}
 			try {
-				USER.set(context.resolveArgument(SecurityContext.class));
-				return this.invoker.invoke(context);
+				return ScopedValue.where(USER, context.resolveArgument(SecurityContext.class))
+					.call(() -> this.invoker.invoke(context));
 			}
 			catch (ProblemException ex) {
 				return ex.getProblem().response();
@@ -140,9 +140,6 @@ public final class OperationGuard implements OperationInvokerAdvisor {
 					.of("queue/broker", "Broker request failed", 503, String.valueOf(ex.getMessage()),
 							"Try again. If it keeps failing, check the broker and the ACLs of this application.")
 					.response();
-			}
-			finally {
-				USER.remove();
 			}
 		}
 

@@ -46,7 +46,7 @@ final class SendTransaction implements InvocationHandler {
 
 	private static final Duration CLOSE_TIMEOUT = ProducerFactory.DEFAULT_PHYSICAL_CLOSE_TIMEOUT;
 
-	private static final ThreadLocal<@Nullable SendTransaction> CURRENT = new ThreadLocal<>();
+	private static final ScopedValue<SendTransaction> CURRENT = ScopedValue.newInstance();
 
 	private final ProducerFactory<?, ?> producers;
 
@@ -86,17 +86,15 @@ final class SendTransaction implements InvocationHandler {
 			return handler.call();
 		}
 		TransactionSynchronizationManager.bindResource(this.producers, this.holder);
-		CURRENT.set(this);
 		this.call.awaitSends(this.sends);
 		boolean isCommitted = false;
 		try {
-			Object result = handler.call();
+			Object result = ScopedValue.where(CURRENT, this).call(handler::call);
 			Optional.ofNullable(this.permit).ifPresent(Permit::handlerReturned);
 			isCommitted = commit(this.holder.isRollbackOnly());
 			return result;
 		}
 		finally {
-			CURRENT.remove();
 			TransactionSynchronizationManager.unbindResourceIfPossible(this.producers);
 			try {
 				end(isCommitted);
@@ -112,7 +110,7 @@ final class SendTransaction implements InvocationHandler {
 	 * Spring Kafka synchronizes the sends with that transaction.
 	 */
 	static void suspendFor(TransactionExecution transaction) {
-		SendTransaction current = CURRENT.get();
+		SendTransaction current = CURRENT.isBound() ? CURRENT.get() : null;
 		if (current != null && current.own == null
 				&& TransactionSynchronizationManager.getResource(current.producers) == current.holder) {
 			current.own = transaction;
@@ -122,7 +120,7 @@ final class SendTransaction implements InvocationHandler {
 
 	/** Binds the producer again when the handler's own transaction has ended. */
 	static void resumeAfter(TransactionExecution transaction) {
-		SendTransaction current = CURRENT.get();
+		SendTransaction current = CURRENT.isBound() ? CURRENT.get() : null;
 		if (current != null && current.own == transaction) {
 			current.own = null;
 			if (!TransactionSynchronizationManager.hasResource(current.producers)) {

@@ -2,7 +2,6 @@ package io.queuestarter.internal.spring.adopt;
 
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
@@ -38,7 +37,7 @@ final class ReplyTemplate implements MethodInterceptor {
 	/**
 	 * Gets the results of the replies that the thread sends for an asynchronous result.
 	 */
-	private static final ThreadLocal<@Nullable List<CompletableFuture<?>>> REPLIES = new ThreadLocal<>();
+	private static final ScopedValue<List<CompletableFuture<?>>> REPLIES = ScopedValue.newInstance();
 
 	private final LogLimit warnings = new LogLimit(TimeSource.SYSTEM::nanoTime);
 
@@ -76,14 +75,7 @@ final class ReplyTemplate implements MethodInterceptor {
 
 	/** Runs the adapter, and adds the results of its replies to a list. */
 	static void collect(List<CompletableFuture<?>> replies, Runnable adapter) {
-		List<CompletableFuture<?>> outer = REPLIES.get();
-		REPLIES.set(replies);
-		try {
-			adapter.run();
-		}
-		finally {
-			REPLIES.set(outer);
-		}
+		ScopedValue.where(REPLIES, replies).run(adapter);
 	}
 
 	@Override
@@ -97,9 +89,8 @@ final class ReplyTemplate implements MethodInterceptor {
 			// The adapter ignores the result.
 			return new CompletableFuture<>();
 		}
-		List<CompletableFuture<?>> replies = Optional.ofNullable(REPLIES.get())
-			.or(() -> WatchedCall.current().map(WatchedCall::replies))
-			.orElse(null);
+		List<CompletableFuture<?>> replies = REPLIES.isBound() ? REPLIES.get()
+				: WatchedCall.current().map(WatchedCall::replies).orElse(null);
 		try {
 			Object result = forward(invocation);
 			if (replies != null && result instanceof CompletableFuture<?> reply) {

@@ -24,7 +24,7 @@ import io.queuestarter.internal.engine.handler.EarlierPasses;
  */
 final class WatchedCall {
 
-	private static final ThreadLocal<WatchedCall> CURRENT = new ThreadLocal<>();
+	private static final ScopedValue<WatchedCall> CURRENT = ScopedValue.newInstance();
 
 	private final Consumer<List<ConsumerRecord<Object, Object>>> passed;
 
@@ -62,7 +62,7 @@ final class WatchedCall {
 
 	/** The call of this thread; empty if the listener does not run as a queue. */
 	static Optional<WatchedCall> current() {
-		return Optional.ofNullable(CURRENT.get());
+		return CURRENT.isBound() ? Optional.of(CURRENT.get()) : Optional.empty();
 	}
 
 	/**
@@ -70,20 +70,15 @@ final class WatchedCall {
 	 * swallowed one.
 	 */
 	@Nullable Throwable run(Runnable code) {
-		WatchedCall outer = CURRENT.get();
-		CURRENT.set(this);
-		try {
+		ScopedValue.where(CURRENT, this).run(() -> {
 			code.run();
 			awaitReplies();
-			// An advice may have caught it, and the inbox would then store the ids.
-			if (this.refusal != null) {
-				throw this.refusal;
-			}
-			return this.failure;
+		});
+		// An advice may have caught it, and the inbox would then store the ids.
+		if (this.refusal != null) {
+			throw this.refusal;
 		}
-		finally {
-			CURRENT.set(outer);
-		}
+		return this.failure;
 	}
 
 	/** Gets the results of the replies that the adapter sends during the call. */

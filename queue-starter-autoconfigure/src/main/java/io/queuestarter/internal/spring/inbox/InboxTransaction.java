@@ -35,7 +35,7 @@ final class InboxTransaction {
 
 	private static final String NAME = "kafka-queue-inbox";
 
-	private static final ThreadLocal<@Nullable InboxTransaction> CURRENT = new ThreadLocal<>();
+	private static final ScopedValue<InboxTransaction> CURRENT = ScopedValue.newInstance();
 
 	private final PlatformTransactionManager manager;
 
@@ -70,25 +70,19 @@ final class InboxTransaction {
 		TransactionTemplate template = new TransactionTemplate(this.manager);
 		template.setName(NAME);
 		template.setIsolationLevel(this.isolation);
-		CURRENT.set(this);
-		try {
-			return Objects.requireNonNull(template.execute((transaction) -> {
-				watchCompletion();
-				End end = work.get();
-				if (end != End.COMMIT) {
-					transaction.setRollbackOnly();
-				}
-				else if (this.failure != null) {
-					// The handler has caught the exception, but its work must not
-					// commit.
-					throw this.failure;
-				}
-				return end;
-			}));
-		}
-		finally {
-			CURRENT.remove();
-		}
+		return ScopedValue.where(CURRENT, this).call(() -> Objects.requireNonNull(template.execute((transaction) -> {
+			watchCompletion();
+			End end = work.get();
+			if (end != End.COMMIT) {
+				transaction.setRollbackOnly();
+			}
+			else if (this.failure != null) {
+				// The handler has caught the exception, but its work must not
+				// commit.
+				throw this.failure;
+			}
+			return end;
+		})));
 	}
 
 	private void watchCompletion() {
@@ -172,8 +166,8 @@ final class InboxTransaction {
 	 * The transaction of this thread, unless another has suspended it.
 	 */
 	static Optional<InboxTransaction> current() {
-		return Optional.ofNullable(CURRENT.get())
-			.filter((open) -> NAME.equals(TransactionSynchronizationManager.getCurrentTransactionName()));
+		return (CURRENT.isBound() && NAME.equals(TransactionSynchronizationManager.getCurrentTransactionName()))
+				? Optional.of(CURRENT.get()) : Optional.empty();
 	}
 
 	/**

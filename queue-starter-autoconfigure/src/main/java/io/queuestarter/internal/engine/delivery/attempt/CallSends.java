@@ -56,7 +56,7 @@ public final class CallSends {
 	public static final ThreadLocal<@Nullable CallSends> OF_HANDLER = new ThreadLocal<>();
 
 	/** Set while a thread runs the callbacks of a send. */
-	private static final ThreadLocal<@Nullable CallSends> OF_CALLBACK = new ThreadLocal<>();
+	private static final ScopedValue<CallSends> OF_CALLBACK = ScopedValue.newInstance();
 
 	/**
 	 * A wait ends this long before the attempt would time out, or after nine tenths of a
@@ -109,7 +109,7 @@ public final class CallSends {
 	 */
 	public static <T> CompletableFuture<T> track(String name, Supplier<CompletableFuture<T>> send) {
 		CallSends ofHandler = OF_HANDLER.get();
-		CallSends current = (ofHandler != null) ? ofHandler : OF_CALLBACK.get();
+		CallSends current = (ofHandler == null && OF_CALLBACK.isBound()) ? OF_CALLBACK.get() : ofHandler;
 		if (current == null) {
 			return send.get();
 		}
@@ -169,18 +169,11 @@ public final class CallSends {
 		answer.whenComplete((value, error) -> {
 			send.error = error;
 			send.answered.complete(true);
-			CallSends outer = OF_CALLBACK.get();
-			OF_CALLBACK.set(this);
 			try {
-				if (error != null) {
-					result.completeExceptionally(error);
-				}
-				else {
-					result.complete(value);
-				}
+				ScopedValue.where(OF_CALLBACK, this)
+					.call(() -> (error != null) ? result.completeExceptionally(error) : result.complete(value));
 			}
 			finally {
-				OF_CALLBACK.set(outer);
 				finished(send);
 			}
 		});
