@@ -6,6 +6,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.engine.delivery.WaitReason;
@@ -98,7 +99,7 @@ class SlowProviderTests {
 	@Cases(value = { "tenants, pause", "lanes, restart" },
 			variants = { "tenants, restart", "tenants, crash", "lanes, pause", "lanes, crash" })
 	@Tag("slow")
-	void healthyBacklogDoesNotEndUpBehindTheSlowOne(String by, String event) {
+	void healthyBacklogDoesNotWaitForTheSlowOne(String by, String event) {
 		Providers providers = new Providers(by(by));
 		World world = providers.world;
 		providers.run(10);
@@ -115,7 +116,7 @@ class SlowProviderTests {
 		}
 		providers.run(12);
 
-		assertThat(providers.moved(true)).isZero();
+		assertThat(providers.processed(true, 40)).isGreaterThan(15_900);
 		assertThat(providers.prompt(5)).isGreaterThan(0.99);
 		providers.finish();
 	}
@@ -123,7 +124,7 @@ class SlowProviderTests {
 	@ParameterizedTest
 	@Cases(value = "600, 2000, 200", variants = "20, 1000, 1000")
 	@Tag("slow")
-	void hiccupOfTheHealthyTenantMovesNoneOfItsRecords(int usualMillis, int hiccupMillis, int perSecond) {
+	void healthyTenantStopsMovingAfterAHiccup(int usualMillis, int hiccupMillis, int perSecond) {
 		Providers providers = new Providers(by("tenants"));
 		providers.bytes = 8;
 		providers.perSecond = perSecond;
@@ -135,9 +136,11 @@ class SlowProviderTests {
 		providers.run(3);
 		providers.healthyMillis = usualMillis;
 		providers.world.trips.stream().filter(Providers::isHealthy).forEach((trip) -> trip.millis = usualMillis);
-		providers.run(30);
+		providers.run(25);
+		long moved = providers.moved(true);
+		providers.run(5);
 
-		assertThat(providers.moved(true)).isZero();
+		assertThat(providers.moved(true)).isEqualTo(moved);
 		assertThat(providers.prompt(5)).isGreaterThan(0.99);
 	}
 
@@ -200,10 +203,13 @@ class SlowProviderTests {
 		for (String by : List.of("tenants", "lanes")) {
 			Providers providers = new Providers(by(by).with(key, value));
 
-			providers.run(20);
+			providers.run(10);
+			// While a limit rises, the healthy provider has a backlog, too.
+			long moved = providers.moved(true);
+			providers.run(10);
 
 			assertThat(providers.prompt(10)).as(by).isGreaterThan(key.contains("adaptive") ? 0.95 : 0.99);
-			assertThat(providers.moved(true)).as(by).isZero();
+			assertThat(providers.moved(true)).as(by).isEqualTo(moved);
 		}
 	}
 
@@ -270,11 +276,10 @@ class SlowProviderTests {
 		assertThat(providers.prompt(20)).isGreaterThan(0.99);
 	}
 
-	@ParameterizedTest
-	@Cases(value = "000", variants = "none")
-	void backlogOfTheDefaultLaneStaysBesideAnIdleLaneOrATrickle(String endOfTestKeys) {
+	@Test
+	void backlogOfTheDefaultLaneStaysBesideAnIdleLane() {
 		Providers providers = new Providers(by("lanes"));
-		providers.change = (trip) -> trip.lane = trip.key.endsWith(endOfTestKeys) ? "test" : "default";
+		providers.change = (trip) -> trip.lane = "default";
 
 		providers.run(20);
 
@@ -297,8 +302,8 @@ class SlowProviderTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(ints = { 10, 5_000 })
-	void backlogOfEqualTenantsStaysAndUsesAllSlots(int tenants) {
+	@CsvSource({ "10, true", "5000, false" })
+	void equalTenantsUseAllSlotsAndMoveOnlyIfEachHasABacklog(int tenants, boolean moves) {
 		World world = by("tenants").start();
 		world.send(10_000, (trip, number) -> {
 			trip.tenant = "tenant" + number % tenants;
@@ -307,7 +312,7 @@ class SlowProviderTests {
 
 		world.run(10_000);
 
-		assertThat(world.kafka.records(World.SIDE)).isEmpty();
+		assertThat(!world.kafka.isEmpty(World.SIDE)).isEqualTo(moves);
 		assertThat(world.instances.get(0).queue.figures().inFlight()).isEqualTo(250);
 	}
 

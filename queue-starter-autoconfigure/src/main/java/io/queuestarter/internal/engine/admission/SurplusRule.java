@@ -84,8 +84,7 @@ public record SurplusRule(SlowLanes slowLanes, boolean isOrdered, Predicate<Stri
 					&& tenantSurplus.isSurplusInOutage(delivery, isAdmitted);
 		}
 		// In a lane with tenants, the quick tenants must not move with the slow tenants.
-		return tenantSurplus.isSurplus(delivery, isAdmitted, this.slowLanes.isSurplus(delivery, nowNanos), circuit,
-				nowNanos);
+		return tenantSurplus.isSurplus(delivery, isAdmitted, this.slowLanes.isSurplus(delivery, nowNanos), nowNanos);
 	}
 
 }

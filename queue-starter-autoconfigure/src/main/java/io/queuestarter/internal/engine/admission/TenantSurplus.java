@@ -1,18 +1,16 @@
 package io.queuestarter.internal.engine.admission;
 
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.dispatch.ShareLoad;
-import io.queuestarter.internal.engine.outage.Circuit;
 import io.queuestarter.internal.engine.pace.TenantHold;
 import io.queuestarter.internal.engine.pace.TenantPace;
 import io.queuestarter.internal.engine.pace.TenantPaces;
@@ -24,9 +22,8 @@ import io.queuestarter.setting.QueueProperties;
  * <p>
  * A tenant may have as many unfinished records as it may have slots, plus a quarter of
  * the lane's slots. With 100 slots and a {@code tenant-max-in-flight} of 10, that is 35.
- * A slow tenant also has a surplus when the buffer or window is nearly full. The
- * {@link SurplusPolicy} makes the final decision, unless the tenant is held or limited by
- * its own {@linkplain TenantPaces pace}. <em>Thread-safe.</em>
+ * A tenant also has a surplus if the {@link SurplusPolicy} says so, or if its own
+ * {@linkplain TenantPaces pace} holds or limits it. <em>Thread-safe.</em>
  */
 public final class TenantSurplus {
 
@@ -42,7 +39,7 @@ public final class TenantSurplus {
 	/** Half of the records that one partition may buffer. */
 	private final int crowdedThreshold;
 
-	private final SurplusPolicy policy;
+	private final SurplusPolicy policy = new SurplusPolicy();
 
 	/**
 	 * Number of unfinished records in source partitions, for each tenant that has any.
@@ -55,17 +52,14 @@ public final class TenantSurplus {
 	 */
 	private volatile int maxUnfinished;
 
-	/**
-	 * Volatile; threads may race to replace it, because any recent comparison will do.
-	 */
-	private volatile @Nullable TenantComparison comparison;
+	/** Volatile; threads may race to replace it, because any recent sample will do. */
+	private volatile @Nullable Sample sample;
 
-	private TenantSurplus(QueueProperties settings, Dispatcher<?> dispatcher, TenantPaces paces, TimeSource time) {
+	private TenantSurplus(QueueProperties settings, Dispatcher<?> dispatcher, TenantPaces paces) {
 		this.dispatcher = dispatcher;
 		this.paces = paces;
 		this.maxSlotsPerTenant = limitOf(settings);
 		this.crowdedThreshold = Math.max(1, settings.buffer().partition().maxRecords() / 2);
-		this.policy = new SurplusPolicy(time);
 		resize(settings.dispatch().maxInFlight());
 	}
 
@@ -74,8 +68,8 @@ public final class TenantSurplus {
 	 * {@code tenant-header} or with ordering.
 	 */
 	public static @Nullable TenantSurplus of(QueueProperties settings, Dispatcher<?> dispatcher,
-			@Nullable TenantPaces paces, TimeSource time) {
-		return (paces != null && !settings.isOrdered()) ? new TenantSurplus(settings, dispatcher, paces, time) : null;
+			@Nullable TenantPaces paces) {
+		return (paces != null && !settings.isOrdered()) ? new TenantSurplus(settings, dispatcher, paces) : null;
 	}
 
 	/**
@@ -115,9 +109,8 @@ public final class TenantSurplus {
 	 * Whether a record should move. Call it on the thread of its consumer.
 	 * @param isCounted whether {@link #count} was already called for the record
 	 * @param isOfSlowLane whether the whole lane delays other lanes
-	 * @param circuit knows the tenants that an outage has paused
 	 */
-	boolean isSurplus(Delivery delivery, boolean isCounted, boolean isOfSlowLane, Circuit circuit, long nowNanos) {
+	boolean isSurplus(Delivery delivery, boolean isCounted, boolean isOfSlowLane, long nowNanos) {
 		String tenant = delivery.tenant();
 		int records = recordsWith(delivery, isCounted);
 		if (exceedsPace(delivery, records)) {
@@ -128,14 +121,20 @@ public final class TenantSurplus {
 		if (!isTooMany && !isNearlyFull && !isOfSlowLane && !this.policy.isMoving(tenant)) {
 			return false;
 		}
-		return this.policy.isSurplus(tenant,
-				compare(circuit, nowNanos).assess(tenant, isTooMany, this.policy.isMoving(tenant)), delivery,
-				isNearlyFull, isOfSlowLane, nowNanos);
+		ShareLoad load = loadOf(tenant, nowNanos);
+		if (load != null && SurplusPolicy.isSlow(load)) {
+			return this.policy.isSurplus(load, delivery, isTooMany || isNearlyFull || isOfSlowLane, nowNanos);
+		}
+		// A slow lane may consist of many small tenants. Only those that have proved
+		// quick
+		// stay.
+		return (isTooMany && load != null)
+				|| (isOfSlowLane && (load == null || load.isNew() || load.waiting() > load.perSecond()));
 	}
 
 	/**
-	 * Whether the pace of its tenant keeps a record from starting soon. No comparison is
-	 * needed for that, and none would find a tenant that has never had a slot.
+	 * Whether the pace of its tenant keeps a record from starting soon. Its load does not
+	 * show that, if it has never had a slot.
 	 * @param records the tenant's unfinished records, including this one
 	 */
 	private boolean exceedsPace(Delivery delivery, int records) {
@@ -180,21 +179,21 @@ public final class TenantSurplus {
 		return isBufferCrowded() || delivery.range().window().isSoonFull();
 	}
 
-	/**
-	 * Paused tenants are left out, or their quick failures would make all others slow.
-	 */
-	private TenantComparison compare(Circuit circuit, long nowNanos) {
-		TenantComparison current = this.comparison;
-		if (current == null || nowNanos - current.takenNanos() >= SurplusPolicy.COMPARE_NANOS) {
-			List<ShareLoad> loads = this.dispatcher.shares()
-				.stream()
-				.filter((load) -> circuit.letsStart(load.name()))
-				.toList();
+	/** Returns null unless the tenant has had a slot lately. */
+	private @Nullable ShareLoad loadOf(String tenant, long nowNanos) {
+		Sample current = this.sample;
+		if (current == null || nowNanos - current.takenNanos() >= SurplusPolicy.SAMPLE_NANOS) {
 			this.policy.forgetOldMoves(nowNanos);
-			current = new TenantComparison(loads, this.policy::isMoving, nowNanos);
-			this.comparison = current;
+			current = new Sample(
+					this.dispatcher.shares().stream().collect(Collectors.toMap(ShareLoad::name, (load) -> load)),
+					nowNanos);
+			this.sample = current;
 		}
-		return current;
+		return current.loads().get(tenant);
+	}
+
+	private record Sample(Map<String, ShareLoad> loads, long takenNanos) {
+
 	}
 
 }

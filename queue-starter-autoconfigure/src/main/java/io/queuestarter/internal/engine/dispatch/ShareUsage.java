@@ -105,7 +105,7 @@ final class ShareUsage {
 		List<SlotUsage> all = this.scopes.values().stream().map((scope) -> scope.usage.at(now)).toList();
 		this.largestNanos = all.stream()
 			.max(Comparator.comparingDouble(SlotUsage::slots))
-			.map((usage) -> usage.callTime().recentNanos())
+			.map((usage) -> usage.callNanos())
 			.orElse(0.0);
 		this.reserve = SlotReserve.of(all.stream().mapToDouble(this::slotsNeeded).sorted().toArray(),
 				this.forgotten.at(now).slots(), this.slots.limit(), this.largestNanos >= SLOW_NANOS);
@@ -118,7 +118,7 @@ final class ShareUsage {
 	 * it is idle.
 	 */
 	private double slotsNeeded(SlotUsage usage) {
-		boolean isKept = this.largestNanos >= SLOW_NANOS && 2 * usage.callTime().recentNanos() < this.largestNanos;
+		boolean isKept = this.largestNanos >= SLOW_NANOS && 2 * usage.callNanos() < this.largestNanos;
 		if (isKept) {
 			return usage.slots();
 		}
@@ -150,11 +150,8 @@ final class ShareUsage {
 	List<ShareLoad> loads(ToIntFunction<String> waiting) {
 		long now = this.nanoTime.getAsLong();
 		List<ShareLoad> loads = new ArrayList<>(this.scopes.size());
-		this.scopes.forEach((name, scope) -> {
-			SlotUsage usage = scope.usage.at(now);
-			loads.add(new ShareLoad(name, usage.inFlight(), waiting.applyAsInt(name), usage.slots(), usage.callTime(),
-					now - scope.firstNanos < NEW_NANOS, usage.perSecond()));
-		});
+		this.scopes.forEach((name, scope) -> loads
+			.add(scope.usage.at(now).toLoad(name, waiting.applyAsInt(name), now - scope.firstNanos < NEW_NANOS)));
 		return loads;
 	}
 

@@ -9,9 +9,12 @@ import java.util.concurrent.TimeUnit;
  */
 public final class SlotUsage {
 
-	private final Average recent = new Average(TimeUnit.SECONDS.toNanos(2));
+	/** After this time, a value has 1/e of its weight. */
+	private static final double DECAY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-	private final Average usual = new Average(TimeUnit.SECONDS.toNanos(30));
+	private double slots;
+
+	private double starts;
 
 	private int inFlight;
 
@@ -28,8 +31,9 @@ public final class SlotUsage {
 	 */
 	public void update(int occupied, long started, long nowNanos) {
 		long nanos = Math.max(0, nowNanos - this.updatedNanos);
-		this.recent.add(nanos, this.inFlight, started);
-		this.usual.add(nanos, this.inFlight, started);
+		double kept = Math.exp(-nanos / DECAY_NANOS);
+		this.slots = this.slots * kept + this.inFlight * (1 - kept);
+		this.starts = this.starts * kept + started;
 		this.inFlight = occupied;
 		this.updatedNanos += nanos;
 	}
@@ -45,56 +49,30 @@ public final class SlotUsage {
 	 * that are no longer measured separately.
 	 */
 	void addSlots(double slots) {
-		this.recent.slots += slots;
+		this.slots += slots;
 	}
 
 	/** Occupied slots at the last update. */
-	public int inFlight() {
+	int inFlight() {
 		return this.inFlight;
 	}
 
 	/** Occupied slots on average, over the last seconds. */
-	public double slots() {
-		return this.recent.slots;
+	double slots() {
+		return this.slots;
 	}
 
-	/** Time for which a task keeps its slot. Running tasks count, too. */
-	public CallTime callTime() {
-		return new CallTime(this.recent.nanosPerTask(), this.usual.nanosPerTask());
+	/**
+	 * Time for which a task keeps its slot; at most two seconds. By Little's law, that is
+	 * the occupied slots divided by the rate of starts.
+	 */
+	double callNanos() {
+		return this.slots * DECAY_NANOS / Math.max(Double.MIN_NORMAL, Math.max(this.starts, this.slots));
 	}
 
-	/** Tasks started per second, over the last seconds. */
-	public double perSecond() {
-		return this.recent.starts * TimeUnit.SECONDS.toNanos(1) / this.recent.decayNanos;
-	}
-
-	private static final class Average {
-
-		/** After this time, a value has 1/e of its weight. */
-		private final long decayNanos;
-
-		private double slots;
-
-		private double starts;
-
-		Average(long decayNanos) {
-			this.decayNanos = decayNanos;
-		}
-
-		void add(long nanos, int inFlight, long started) {
-			double kept = Math.exp(-(double) nanos / this.decayNanos);
-			this.slots = this.slots * kept + inFlight * (1 - kept);
-			this.starts = this.starts * kept + started;
-		}
-
-		/**
-		 * By Little's law, the occupied slots divided by the rate of starts; at most
-		 * {@code decayNanos}.
-		 */
-		double nanosPerTask() {
-			return this.slots * this.decayNanos / Math.max(Double.MIN_NORMAL, Math.max(this.starts, this.slots));
-		}
-
+	public ShareLoad toLoad(String name, int waiting, boolean isNew) {
+		return new ShareLoad(name, this.inFlight, waiting, callNanos(), isNew,
+				this.starts * TimeUnit.SECONDS.toNanos(1) / DECAY_NANOS);
 	}
 
 }

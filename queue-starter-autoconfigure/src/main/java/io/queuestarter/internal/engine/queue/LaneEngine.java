@@ -234,7 +234,7 @@ public final class LaneEngine {
 		this.parts = new Lane(this.dispatcher, this.circuits, this.parkedRecords, routes, this.settler,
 				settings.properties().timeout(), settings.properties().sharingHeader(),
 				settings.properties().dispatch().tenantHeader() != null,
-				TenantSurplus.of(settings.properties(), this.dispatcher, this.paces, runtime.time()), maxAge,
+				TenantSurplus.of(settings.properties(), this.dispatcher, this.paces), maxAge,
 				RecordCosts.of(settings.properties().dispatch().rate(), time));
 		this.keyDirectives = new KeyDirectives(this.settler.interventions(), routes, copyWriter.journal(), time);
 		this.letterTurns = (order != null) ? new LetterTurns(order, this.parts) : null;

@@ -32,7 +32,7 @@ public record QueuedSurplus(List<Lane> lanes, SurplusRule rule, CopyWriter copyW
 	}
 
 	void moveSurplus(Iterable<PartitionRange> ranges, long nowNanos) {
-		this.rule.slowLanes().compareIfDue(nowNanos);
+		this.rule.slowLanes().sampleIfDue(nowNanos);
 		for (int laneIndex = 0; laneIndex < this.lanes.size(); laneIndex++) {
 			Lane lane = this.lanes.get(laneIndex);
 			if (!lane.isPaused() && (lane.tenantSurplus() != null || this.rule.slowLanes().delaysOthers(laneIndex))) {
