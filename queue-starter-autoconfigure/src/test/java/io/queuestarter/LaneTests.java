@@ -320,7 +320,7 @@ class LaneTests {
 	}
 
 	@Test
-	@Variant(of = "SlowProviderTests#backlogOfTheDefaultLaneStaysBesideAnIdleLaneOrATrickle")
+	@Variant(of = "SlowProviderTests#backlogOfTheDefaultLaneStaysBesideAnIdleLane")
 	void laneThatGoesOnIsNotParkedAlthoughItsBacklogFillsTheWindow() {
 		String topic = Broker.newTopic("lane-backlog", 1);
 		for (int number = 0; number < 200; number++) {

@@ -186,7 +186,7 @@ public final class ConcurrencyLimit {
 		}
 		this.successes.add(startedNanos, nowNanos);
 		HeapLimit heap = this.heapLimit;
-		if (heap != null && heap.succeeded(nowNanos)) {
+		if (heap != null && heap.succeeded(startedNanos, nowNanos)) {
 			updateHeapLimit(nowNanos);
 		}
 	}

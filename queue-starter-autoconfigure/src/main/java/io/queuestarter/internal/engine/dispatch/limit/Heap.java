@@ -1,11 +1,11 @@
 package io.queuestarter.internal.engine.dispatch.limit;
 
+import java.lang.management.GarbageCollectorMXBean;
+import java.lang.management.ManagementFactory;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-
-import io.queuestarter.internal.base.clock.TimeSource;
 
 /**
  * The heap of this JVM, as the {@link HeapLimit}s of all lanes and queues share it. It is
@@ -42,9 +42,16 @@ public class Heap {
 
 	/** Collects all garbage, and returns how many nanoseconds that took. */
 	protected long collect() {
-		long start = TimeSource.SYSTEM.nanoTime();
+		long before = collectionMillis();
 		System.gc();
-		return TimeSource.SYSTEM.nanoTime() - start;
+		return TimeUnit.MILLISECONDS.toNanos(collectionMillis() - before);
+	}
+
+	private static long collectionMillis() {
+		return ManagementFactory.getGarbageCollectorMXBeans()
+			.stream()
+			.mapToLong(GarbageCollectorMXBean::getCollectionTime)
+			.sum();
 	}
 
 	/** The used bytes after a collection, unless it is too soon for another. */

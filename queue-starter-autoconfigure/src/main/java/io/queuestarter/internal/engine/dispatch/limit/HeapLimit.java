@@ -34,7 +34,9 @@ final class HeapLimit {
 	/** The largest step while the load says little about the tasks. */
 	private static final double SMALL_STEP = 1.1;
 
-	/** A round ends after this time, even if its calls have not. */
+	/**
+	 * A round waits for its calls as long as the slowest success took, up to this time.
+	 */
 	private static final long MAX_ROUND_NANOS = TimeUnit.SECONDS.toNanos(10);
 
 	/**
@@ -48,7 +50,7 @@ final class HeapLimit {
 	private static final long READING_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
 	/** If no call ends for this time, the heap is read without one. */
-	private static final long SILENT_NANOS = TimeUnit.SECONDS.toNanos(2);
+	private static final long SILENT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
 	/** Guards all but the volatile fields. Nobody waits for it. */
 	private final ReentrantLock lock = new ReentrantLock();
@@ -68,6 +70,9 @@ final class HeapLimit {
 
 	/** When a success last led to an update. Volatile; threads may race to set it. */
 	private volatile long readNanos;
+
+	/** Volatile; threads may race to raise it. */
+	private volatile long roundNanos = SILENT_NANOS;
 
 	private long baseBytes;
 
@@ -101,7 +106,11 @@ final class HeapLimit {
 	 * Returns whether an update is due. The end of a call is the best moment for one,
 	 * because the calls that began with it have taken their memory by then.
 	 */
-	boolean succeeded(long nowNanos) {
+	boolean succeeded(long startedNanos, long nowNanos) {
+		long nanos = Math.min(MAX_ROUND_NANOS, nowNanos - startedNanos);
+		if (nanos > this.roundNanos) {
+			this.roundNanos = nanos;
+		}
 		this.successes.increment();
 		boolean isDue = nowNanos - this.readNanos >= READING_NANOS;
 		if (isDue) {
@@ -135,15 +144,15 @@ final class HeapLimit {
 		current.add(inFlight, hasBacklog);
 		long sinceSuccess = nowNanos - this.readNanos;
 		if (current.mostTasks > this.provenTasks && inFlight <= this.tasks
-				&& (sinceSuccess <= 0 || sinceSuccess >= SILENT_NANOS)) {
+				&& (sinceSuccess <= 0 || sinceSuccess >= this.roundNanos)) {
 			measure(nowNanos);
 		}
-		boolean isComplete = this.successes.sum() >= Math.max(1, current.firstTasks);
+		boolean isComplete = this.successes.sum() >= Math.max(1, current.mostTasks);
 		if (inFlight > this.tasks) {
 			// The calls above a lowered limit must end first.
 			beginRound(nowNanos);
 		}
-		else if (isComplete || current.load > HIGH_LOAD || nowNanos - current.startNanos >= MAX_ROUND_NANOS) {
+		else if (isComplete || current.load > HIGH_LOAD || nowNanos - current.startNanos > this.roundNanos) {
 			if (current.isCollected || (current.isRead && !current.mayBeFull)) {
 				scale(current, isComplete);
 				this.triedNanos = nowNanos;
@@ -179,10 +188,10 @@ final class HeapLimit {
 
 	private void scale(Round ended, boolean isComplete) {
 		if (ended.load <= LOW_LOAD) {
-			double step = (ended.firstTasks < 2 * this.firstTasks) ? SMALL_STEP : 2;
-			this.tasks = Math.max(this.tasks, (int) Math.ceil(ended.firstTasks * step));
-			this.provenTasks = Math.max(this.provenTasks, isComplete ? ended.firstTasks : 0);
-			this.fittingTasks = (ended.firstTasks < this.fittingTasks) ? this.fittingTasks : 0;
+			double step = (ended.mostTasks < 2 * this.firstTasks) ? SMALL_STEP : 2;
+			this.tasks = Math.max(this.tasks, (int) Math.ceil(ended.mostTasks * step));
+			this.provenTasks = Math.max(this.provenTasks, isComplete ? ended.mostTasks : 0);
+			this.fittingTasks = (ended.mostTasks < this.fittingTasks) ? this.fittingTasks : 0;
 		}
 		else if (ended.mostTasks == 1 && ended.load > AIMED_LOAD) {
 			// Fewer tasks have freed nothing, so the application itself has grown.
@@ -209,13 +218,10 @@ final class HeapLimit {
 		}
 	}
 
-	/** The time in which as many tasks succeed as ran at its start. */
+	/** The time in which as many tasks succeed as run at a time. */
 	private static final class Round {
 
 		private final long startNanos;
-
-		/** Later tasks may not have taken their memory yet. */
-		private int firstTasks;
 
 		private int mostTasks;
 
@@ -236,7 +242,6 @@ final class HeapLimit {
 		}
 
 		void add(int inFlight, boolean isWaiting) {
-			this.firstTasks = (this.firstTasks == 0) ? inFlight : this.firstTasks;
 			this.mostTasks = Math.max(this.mostTasks, inFlight);
 			this.hasBacklog |= isWaiting;
 		}

@@ -5,10 +5,9 @@ import java.lang.management.ThreadInfo;
 import java.lang.management.ThreadMXBean;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.LongSupplier;
 
 import org.jspecify.annotations.Nullable;
-
-import io.queuestarter.internal.base.clock.TimeSource;
 
 /**
  * Looks at the carriers of virtual threads, because the JVM measures processor time only
@@ -20,6 +19,12 @@ final class Carriers {
 
 	private final Map<String, Carrier> byName = new HashMap<>();
 
+	private final LongSupplier nanoTime;
+
+	Carriers(LongSupplier nanoTime) {
+		this.nanoTime = nanoTime;
+	}
+
 	/** The carrier on which a virtual thread is in native code, or null. */
 	@Nullable Carrier inNativeCode(Thread virtual) {
 		// Only this text names it, as in
@@ -27,7 +32,7 @@ final class Carriers {
 		String text = virtual.toString();
 		int at = text.indexOf('@', text.lastIndexOf(']'));
 		String name = text.substring(at + 1);
-		Carrier carrier = (at >= 0) ? this.byName.computeIfAbsent(name, Carriers::find) : null;
+		Carrier carrier = (at >= 0) ? this.byName.computeIfAbsent(name, this::find) : null;
 		ThreadInfo info = (carrier != null) ? THREADS.getThreadInfo(carrier.id) : null;
 		if (info == null) {
 			// The pool reuses the name of a carrier that has ended.
@@ -36,10 +41,10 @@ final class Carriers {
 		return (info != null && info.isInNative()) ? carrier : null;
 	}
 
-	private static @Nullable Carrier find(String name) {
+	private @Nullable Carrier find(String name) {
 		for (ThreadInfo info : THREADS.getThreadInfo(THREADS.getAllThreadIds())) {
 			if (info != null && info.getThreadName().equals(name)) {
-				return new Carrier(info.getThreadId());
+				return new Carrier(info.getThreadId(), this.nanoTime);
 			}
 		}
 		return null;
@@ -56,21 +61,25 @@ final class Carriers {
 
 		private final long id;
 
+		private final LongSupplier nanoTime;
+
 		private long cpuNanos;
 
-		private long lookedNanos = TimeSource.SYSTEM.nanoTime();
+		private long lookedNanos;
 
 		/** It counts as busy until it has been watched for a while. */
 		private double usage = 2 * IDLE_USAGE;
 
-		Carrier(long id) {
+		Carrier(long id, LongSupplier nanoTime) {
 			this.id = id;
+			this.nanoTime = nanoTime;
+			this.lookedNanos = nanoTime.getAsLong();
 			this.cpuNanos = THREADS.getThreadCpuTime(id);
 		}
 
 		boolean isIdle() {
 			long cpu = THREADS.getThreadCpuTime(this.id);
-			long now = TimeSource.SYSTEM.nanoTime();
+			long now = this.nanoTime.getAsLong();
 			double nanos = Math.max(1, now - this.lookedNanos);
 			this.usage += ((cpu - this.cpuNanos) / nanos - this.usage) * Math.min(1, nanos / AVERAGED_NANOS);
 			this.cpuNanos = cpu;

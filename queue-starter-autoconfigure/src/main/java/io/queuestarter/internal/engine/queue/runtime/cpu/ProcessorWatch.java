@@ -42,7 +42,7 @@ public final class ProcessorWatch implements AutoCloseable {
 
 	private final List<LaneGate> gates = new CopyOnWriteArrayList<>();
 
-	private final ThreadProbe probe = new ThreadProbe();
+	private final ThreadProbe probe;
 
 	private final SpareCarriers carriers = new SpareCarriers();
 
@@ -73,6 +73,7 @@ public final class ProcessorWatch implements AutoCloseable {
 	public ProcessorWatch(int processors, LongSupplier nanoTime, ThreadFactory threads) {
 		this.processors = processors;
 		this.nanoTime = nanoTime;
+		this.probe = new ThreadProbe(nanoTime);
 		this.threads = threads;
 	}
 

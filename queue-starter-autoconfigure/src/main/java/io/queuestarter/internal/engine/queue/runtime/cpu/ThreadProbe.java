@@ -7,6 +7,7 @@ import java.lang.management.ThreadMXBean;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -23,7 +24,11 @@ final class ThreadProbe {
 
 	private static final ThreadLocal<Platform> PLATFORM = ThreadLocal.withInitial(Platform::new);
 
-	private final Carriers carriers = new Carriers();
+	private final Carriers carriers;
+
+	ThreadProbe(LongSupplier nanoTime) {
+		this.carriers = new Carriers(nanoTime);
+	}
 
 	/** Returns the probe of the current thread. */
 	Supplier<Activity> ofCurrent(boolean isVirtual) {
