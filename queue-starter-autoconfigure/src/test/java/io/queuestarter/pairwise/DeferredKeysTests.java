@@ -16,6 +16,7 @@ import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.testkit.Cases;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -32,8 +33,8 @@ class DeferredKeysTests {
 	private World world;
 
 	@ParameterizedTest
-	@CsvSource({ "20,1,60000,false,poison", "20,1,60000,true,poison", "2000,40,60000,true,down",
-			"128,64,60000,false,down" })
+	@Cases(value = { "20,1,60000,false,poison", "128,64,60000,false,down" },
+			variants = { "20,1,60000,true,poison", "2000,40,60000,true,down" })
 	void healthyKeysKeepTheirRate(int accounts, int failing, int records, boolean hasLetters, String trouble) {
 		Setup setup = Ledgers.strict().with("dlq.enabled", hasLetters);
 		this.world = Ledgers.start(setup);

@@ -38,6 +38,7 @@ import io.queuestarter.internal.control.commands.KeyCommands;
 import io.queuestarter.internal.control.commands.UnconfirmedException;
 import io.queuestarter.internal.engine.admission.KeyOutcome;
 import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -118,8 +119,8 @@ class FailingKeysActionTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "leave,false,false", "leave,true,false", "kill,true,false", "kill,true,true", "restart,false,true",
-			"restart,true,false" })
+	@Cases(value = { "leave,false,false", "kill,true,true", "restart,true,false" },
+			variants = { "leave,true,false", "kill,true,false", "restart,false,true" })
 	void actionFollowsItsPartitionsToOtherInstances(String how, boolean hasBegun, boolean isDeferred) {
 		start(4, 2_000, isDeferred);
 		KeyPlan plan = plan(DEAD_LETTER);

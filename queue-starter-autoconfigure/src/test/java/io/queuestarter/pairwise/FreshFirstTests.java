@@ -143,7 +143,7 @@ class FreshFirstTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(booleans = { false, true })
+	@Cases(value = "true", variants = "false")
 	void newRecordsGoFirstAfterAnOutageOrPause(boolean isOutage) {
 		Shop shop = new Shop(Shop.setup(1, 1, 10).with("fresh-first.after", "5s"), 0, Shop.taking(200));
 		shop.sell(10, 5);

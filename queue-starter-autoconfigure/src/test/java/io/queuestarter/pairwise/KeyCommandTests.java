@@ -26,6 +26,7 @@ import io.queuestarter.internal.control.commands.KeyCommands;
 import io.queuestarter.internal.control.commands.OneTimeCommands;
 import io.queuestarter.internal.engine.admission.KeyOutcome;
 import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.testkit.Cases;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
@@ -214,7 +215,7 @@ class KeyCommandTests {
 
 	@Tag("slow")
 	@ParameterizedTest
-	@ValueSource(booleans = { true, false })
+	@Cases(value = "true", variants = "false")
 	void sixtyActionsEndAndTheStoppedPartitionContinues(boolean skips) {
 		this.world = ordered().on(2, 1).start();
 		this.world.isWatched = false;

@@ -8,6 +8,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import io.queuestarter.testkit.Cases;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
@@ -127,7 +129,7 @@ class KeyMemoryTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "key,8,false", "key,2000,false", "key,8,true", "key,2000,true" })
+	@Cases(value = { "key,8,false", "key,2000,true" }, variants = { "key,2000,false", "key,8,true" })
 	void slowProviderDoesNotDelayAnother(String ordering, int bytes, boolean isDown) {
 		World world = Ledgers.start(new Setup().with("ordering", ordering).with("dispatch.tenant-header", "tenant"));
 		world.step = 20;

@@ -27,6 +27,7 @@ class LongWaitTests {
 	void requestedDelayOutlivesItsInstanceWithItsAttempts(boolean isKilled) {
 		World world = new Setup().start();
 		Trip trip = sendDelayed(world, 99);
+		world.step = 1_000;
 		assertThat(world.kafka.commits.get(trip.source()).offset()).isOne();
 		assertThat(world.instances.get(0).queue.records().stream().flatMap((records) -> records.first(1).stream()))
 			.singleElement()

@@ -9,6 +9,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.view.report.verdict.Verdict;
+import io.queuestarter.testkit.Cases;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -19,7 +20,7 @@ class UnreadableTopicTests {
 	private World world;
 
 	@ParameterizedTest
-	@ValueSource(strings = { "ordering=unordered", "dispatch.tenant-header=tenant", "batch.size=50" })
+	@Cases(value = "ordering=unordered", variants = { "dispatch.tenant-header=tenant", "batch.size=50" })
 	void queuePausesAfter200AndItsTrialsWriteNoLetters(String setting) {
 		start(new Setup().with(setting.split("=")[0], setting.split("=")[1]));
 		List<Trip> trips = sendUnreadable(3_000);

@@ -66,6 +66,7 @@ class DeferredKeysUpgradeTests {
 	}
 
 	@Test
+	@Variant(of = "DeferredKeysTests#backlogSurvives")
 	void backlogsSurviveAKillAndADeployment() throws IOException {
 		send(Effort.of(300, 16_000, 16_000));
 		ChildJvm first = start(CURRENT);

@@ -17,17 +17,19 @@ class DeferredKeysModelTests {
 
 	private static final int STEPS = 80;
 
+	private static final int SEEDS = Effort.of(4, 24, 2_000);
+
 	@ParameterizedTest
 	@EnumSource
 	void faultAfterEveryStep(PartitionModel.Fault fault) {
 		long first = Long.getLong("queue.seed", 0);
 		int deferrals = 0;
-		for (long seed = first; seed < first + Effort.of(24, 2_000); seed++) {
+		for (long seed = first; seed < first + SEEDS; seed++) {
 			for (int steps = 1; steps <= STEPS; steps++) {
 				deferrals += run(seed, steps, fault);
 			}
 		}
-		assertThat(deferrals).isGreaterThan(STEPS * 24);
+		assertThat(deferrals).isGreaterThan(STEPS * Math.min(24, SEEDS));
 	}
 
 	private static int run(long seed, int steps, PartitionModel.Fault fault) {
