@@ -5,8 +5,6 @@ import java.util.regex.Pattern;
 
 import org.springframework.kafka.support.converter.ConversionException;
 
-import io.queuestarter.internal.engine.handler.decode.fields.JsonText;
-
 /**
  * Finds text after the first JSON value, for Spring Kafka's JSON deserializers and
  * converters. Their mappers may ignore such text, and belong to the application. This
@@ -56,14 +54,38 @@ final class TrailingText {
 	}
 
 	/**
-	 * The index after a value, or the length if it is not JSON in UTF-8. A mapper may
-	 * also read UTF-16 or a binary format.
+	 * The index after a value, or the length if it is not plain JSON. A mapper may also
+	 * read comments, single quotes, UTF-16 or a binary format.
 	 */
 	private static int endOfValue(byte[] json, int start) {
-		if (start + 1 >= json.length || json[start + 1] == 0) {
-			return json.length;
+		if (start < json.length && "{[\"".indexOf(json[start]) < 0) {
+			return endOfLiteral(json, start);
 		}
-		return ("{[\"".indexOf(json[start]) < 0) ? endOfLiteral(json, start) : new JsonText(json).end(start);
+		int depth = 0;
+		int index = start;
+		while (index < json.length) {
+			switch (json[index++]) {
+				case '{', '[' -> depth++;
+				case '}', ']' -> depth--;
+				case '"' -> index = endOfString(json, index);
+				case '/', '#', '\'', 0 -> index = json.length;
+				default -> {
+					// Other characters do not change the depth.
+				}
+			}
+			if (depth == 0) {
+				break;
+			}
+		}
+		return index;
+	}
+
+	private static int endOfString(byte[] json, int afterQuote) {
+		int index = afterQuote;
+		while (index < json.length && json[index] != '"') {
+			index += (json[index] == '\\') ? 2 : 1;
+		}
+		return Math.min(index + 1, json.length);
 	}
 
 	/** The end of a number, a boolean or {@code null}. */
@@ -74,7 +96,7 @@ final class TrailingText {
 		}
 		boolean isLiteral = LITERAL.matcher(new String(json, start, index - start, StandardCharsets.US_ASCII))
 			.matches();
-		return isLiteral ? index : json.length;
+		return (isLiteral && index < json.length && json[index] != 0) ? index : json.length;
 	}
 
 }

@@ -16,7 +16,7 @@ import io.queuestarter.internal.base.names.JsonEscapes;
  * single quotes and names without quotes, which a mapper may allow. <em>Thread-safe.</em>
  */
 @SuppressWarnings("ArrayRecordComponent") // Never compared
-public record JsonText(byte[] bytes) {
+record JsonText(byte[] bytes) {
 
 	private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
@@ -84,7 +84,7 @@ public record JsonText(byte[] bytes) {
 	}
 
 	/** The index after a name or value. */
-	public int end(int start) {
+	int end(int start) {
 		if (isQuoted(start)) {
 			return endOfString(start);
 		}
