@@ -125,9 +125,8 @@ public final class TenantSurplus {
 		if (load != null && SurplusPolicy.isSlow(load)) {
 			return this.policy.isSurplus(load, delivery, isTooMany || isNearlyFull || isOfSlowLane, nowNanos);
 		}
-		// A slow lane may consist of many small tenants. Only those that have proved
-		// quick
-		// stay.
+		// A slow lane may consist of many small tenants. So a tenant of such a lane
+		// stays only if it has proved quick.
 		return (isTooMany && load != null)
 				|| (isOfSlowLane && (load == null || load.isNew() || load.waiting() > load.perSecond()));
 	}
