@@ -19,6 +19,7 @@ import org.springframework.kafka.listener.ContainerProperties;
 import org.springframework.kafka.listener.KafkaMessageListenerContainer;
 import org.springframework.kafka.listener.MessageListener;
 
+import io.queuestarter.internal.base.names.ReportPartitions;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.Variant;
@@ -97,7 +98,14 @@ class PlainTakeoverTests {
 	void offsetsOfAToolStopNeitherANewGroupNorAQueueThatHasRun() {
 		Broker.send(this.topic, null, "old");
 		resetTo(1);
-		assertContinues(app(Billing.class), 2);
+		Broker.send(this.topic, null, "new");
+		try (QueueApp app = app(Billing.class).start()) {
+			awaitCommit(2);
+			assertThat(app.bean(Billing.class).calls).containsExactly("new");
+			// After a reset, only its reports show that the queue has run.
+			TopicPartition reports = new TopicPartition("queue-reports-" + this.topic, ReportPartitions.STATUS);
+			QueueApp.eventually().ignoreExceptions().until(() -> Broker.end(reports) > 0);
+		}
 
 		resetTo(2);
 		assertContinues(app(Billing.class), 3);

@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -55,9 +56,12 @@ class LetterCleanupTests {
 					letter(2, "done", 6), letter(3, "done", 8), letter(4, "done", 8));
 			middles.get(3).headers().add(KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP, Broker.bytes("other"));
 			middles.get(4).headers().add(DeadLetterHeaders.NOTIFY, Broker.bytes(this.topic + ".letters"));
-			middles.forEach((middle) -> Broker
-				.sendAll(List.of(letter(middle.partition(), "done", 9), middle, letter(middle.partition(), "done", 8))
-					.stream()));
+			for (ProducerRecord<byte[], byte[]> middle : middles) {
+				ProducerRecord<byte[], byte[]> last = letter(middle.partition(), "done", 8);
+				// Otherwise each further cleanup could delete it.
+				middle.headers().headers(DeadLetterHeaders.NOTIFY).forEach(last.headers()::add);
+				Broker.sendAll(Stream.of(letter(middle.partition(), "done", 9), middle, last));
+			}
 			commitAsListener(1);
 
 			purgeDone(app);
@@ -103,7 +107,7 @@ class LetterCleanupTests {
 			Charges.runJob(app, JobAction.MERGE, JobTarget.HANDLER);
 
 			cleanUp(app);
-			assertThat(rig.records(service.deadLetters())).isEqualTo(2);
+			assertThat(rig.records(service.deadLetters())).as("both letters, and the note of their merge").isEqualTo(3);
 			assertThat(rig.denials(service.name())).isEmpty();
 			assertThat(Charges.findings(app)).isEmpty();
 
