@@ -7,8 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-import io.queuestarter.internal.engine.deferred.DeferredKeys;
-import io.queuestarter.internal.engine.deferred.DeferredParties;
+import io.queuestarter.internal.engine.deferred.BacklogTable;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
@@ -43,22 +42,37 @@ final class EarlyDeferral {
 		Set<PartitionRange> ranges = new LinkedHashSet<>();
 		queue.records().forEach((open) -> open.forEach((delivery) -> ranges.add(delivery.range())));
 		for (PartitionRange range : ranges) {
-			if (range.backlogs() instanceof DeferredParties parties && !range.ranges().isRevoked()
-					&& !range.suspects().exist() && parties.deferWhile(() -> true)) {
+			if (range.backlogs() instanceof BacklogTable table && !range.ranges().isRevoked()
+					&& !range.suspects().exist() && table.parties().deferWhile(() -> true)) {
 				deferred++;
 			}
 		}
 		for (List<Delivery> records : byKey.values()) {
 			PartitionRange range = records.get(0).range();
 			if (records.size() >= MIN_RECORDS && !range.ranges().isRevoked() && !range.suspects().exist()
-					&& range.ledger().restoredRangesAhead() == 0
+					&& range.backlogs() instanceof BacklogTable table && table.mayDefer()
 					&& range.backlogs().size() < Math.min(64, codec.maxKeys())
-					&& !((DeferredKeys) range.backlogs()).obstacles().hasFinishedOutOfTurn(records.get(0))) {
-				((DeferredKeys) range.backlogs()).defer(Set.of(DeliveryOrder.digestOf(records.get(0))));
+					&& !table.keys().obstacles().hasFinishedOutOfTurn(records.get(0))) {
+				table.keys().defer(Set.of(DeliveryOrder.digestOf(records.get(0))));
 				deferred++;
 			}
 		}
+		for (PartitionRange range : ranges) {
+			deferred += (range.role().allowsSkipping() && deferTenant(range, codec.maxKeys())) ? 1 : 0;
+		}
 		return deferred;
+	}
+
+	/** Only now and then, so that deferred tenants share keys with the others. */
+	private static boolean deferTenant(PartitionRange range, int maxEntries) {
+		if (!(range.backlogs() instanceof BacklogTable table) || !table.mayDefer() || range.ranges().isRevoked()
+				|| range.suspects().exist() || range.outstandingInLedger() % 3 > 0 || table.size() >= maxEntries / 4
+				|| !range.window().wouldFit(range.ledger().span(), range.outstandingInLedger(), maxEntries * 4 / 5)) {
+			return false;
+		}
+		List<Long> parties = table.parties().inLedger();
+		parties.stream().limit(1).forEach(table.parties()::defer);
+		return !parties.isEmpty();
 	}
 
 }

@@ -156,7 +156,7 @@ final class Rules {
 	private void expectRepeatsBehindDeferredKeys() {
 		this.world.kafka.commits.forEach((partition, commit) -> {
 			if (AckedSetCodec.decode(commit.offset(), commit.metadata())
-				.filter((set) -> !set.deferred().isEmpty() && set.deferred().getFirst().party() == null)
+				.filter((set) -> !set.deferred().isEmpty() && set.deferred().getFirst().isOrdered())
 				.isPresent()) {
 				this.world.faults
 					.expectEachCopyAgain((trip) -> trip.source().equals(partition) && trip.offset >= commit.offset());

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.QueuePayloadMask;
 import io.queuestarter.internal.actuate.answer.QueueDetail;
@@ -297,14 +298,15 @@ class TenantReportTests {
 	}
 
 	@ParameterizedTest
-	@Cases(value = "1000", variants = "5")
+	@ValueSource(booleans = { true, false })
 	@Tag("slow")
-	void verdictSaysIfAPausedTenantHasMoreKeysThanCanBeDeferred(int keys) {
+	void verdictSaysIfOtherTenantsShareTheKeysOfAPausedOne(boolean isShared) {
 		start(tenants().with("ordering", "key"));
+		this.world.kafka.metadataLimit = 1_024;
 		this.world.operator.pauseTenant("acme");
-		this.world.send(30_000, (trip, number) -> {
-			trip.tenant = "acme";
-			trip.key = "key-" + number % keys;
+		this.world.send(16_000, (trip, number) -> {
+			trip.tenant = (number < 8_000) ? "acme" : "globex";
+			trip.key = "key-" + (isShared ? number % 8_000 : number);
 			trip.partition = 0;
 		});
 		runBesideHealthyTenant(20);
@@ -313,16 +315,15 @@ class TenantReportTests {
 			.anyMatch((trip) -> trip.tenant.equals("healthy") && trip.processed == Trip.NEVER
 					&& trip.sent < this.world.millis() - 5_000);
 		Verdict verdict = verdict(other(), true);
-		assertThat(isStopped).as(verdict.text()).isEqualTo(keys > 64);
+		assertThat(isStopped).as(verdict.text()).isEqualTo(isShared);
 		assertThat(verdict.level()).as(verdict.text()).isEqualTo(isStopped ? Verdict.Level.BAD : Verdict.Level.WAITING);
 		assertThat(verdict.text()).endsWith("Tenant 'acme' is paused by an operator.");
 		assertThat(verdict.text()
 			.contains(
-					"trips-0 has stopped for all tenants, because tenant 'acme' is held, and has more keys than can be deferred."))
+					"trips-0 has stopped for all tenants, because tenant 'acme' is held, and other tenants share its keys."))
+			.as(verdict.text())
 			.isEqualTo(isStopped);
-		TenantDetail acme = find("acme");
-		assertThat(acme.atLeast() || acme.backlog() == 30_000).isTrue();
-		assertThat(acme.backlog() < 30_000).isEqualTo(isStopped);
+		assertThat(find("acme").backlog()).isEqualTo(8_000);
 	}
 
 	private void hold(String tenant, TenantState state) {

@@ -30,6 +30,7 @@ import io.queuestarter.internal.engine.admission.KeyDirective;
 import io.queuestarter.internal.engine.admission.KeyOutcome;
 import io.queuestarter.internal.engine.consumer.snapshot.KeyWatch;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
+import io.queuestarter.internal.engine.deferred.PartyRule;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
@@ -151,8 +152,8 @@ public record FailingKeysCommand(KeyOutcome outcome, TopicPartition partition, l
 
 	static boolean isDeferred(ConsumerRecord<byte[], byte[]> sample, AckedSet acked) {
 		long digest = Digests.ofKey(sample.key());
-		return !Schedule.hasHeader(sample)
-				&& acked.deferred().stream().anyMatch((key) -> key.digest() == digest && key.from() <= sample.offset());
+		return PartyRule.isCovered(acked, sample)
+				|| (!Schedule.hasHeader(sample) && acked.covers(digest, sample.offset()));
 	}
 
 	private FailingKeysCommand with(int moreFinished, List<Long> remaining) {

@@ -32,7 +32,6 @@ import io.queuestarter.internal.control.browse.scan.StoppedBy;
 import io.queuestarter.internal.engine.admission.EndedRecords;
 import io.queuestarter.internal.engine.admission.KeyOutcome;
 import io.queuestarter.internal.engine.admission.TenantEndDirective;
-import io.queuestarter.internal.engine.deferred.PartyRule;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
@@ -173,7 +172,7 @@ public record TenantPlan(KeyOutcome outcome, String tenant, long planMillis, lon
 				OffsetAndMetadata commit = commits.getOrDefault(partition, new OffsetAndMetadata(0));
 				AckedSet acked = AckedSetCodec.decode(commit.offset(), commit.metadata()).orElse(AckedSet.EMPTY);
 				unfinished.put(partition, (record) -> !acked.settled().contains(record.offset())
-						|| FailingKeysCommand.isDeferred(record, acked) || PartyRule.isCovered(acked, record));
+						|| FailingKeysCommand.isDeferred(record, acked));
 				return log.from(commit.offset());
 			});
 			Scan scan = scanner.read(spans, timeout, (letter) -> {

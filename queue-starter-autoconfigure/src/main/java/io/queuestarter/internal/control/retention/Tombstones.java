@@ -12,6 +12,7 @@ import java.util.function.Predicate;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
@@ -78,20 +79,20 @@ final class Tombstones {
 		}
 		try (LetterScanner scanner = LetterScanner.openRecurring(this.queue.cluster())) {
 			Scan scan = scanner.scan(Map.of(this.partition, new LogSpan(from, to)), SCAN_TIME,
-					(read) -> !add(read.record(), isUnfinished)
+					(read) -> !add(read.record(), waiting, isUnfinished)
 							|| (read.offset() < firstUnread && this.unfinished.size() < MAX_TOMBSTONES));
 			this.searched = Objects.requireNonNull(scan.next().get(this.partition));
 			this.isBehind = scan.stoppedBy() == StoppedBy.TIMEOUT;
 		}
 	}
 
-	private boolean add(ConsumerRecord<byte[], byte[]> record, Predicate<Tombstone> isUnfinished) {
+	private boolean add(ConsumerRecord<byte[], byte[]> record, Waiting waiting, Predicate<Tombstone> isUnfinished) {
 		if (record.value() != null || record.key() == null) {
 			return false;
 		}
 		Tombstone tombstone = new Tombstone(record.offset(),
 				this.isByKey ? DeliveryOrder.keyOf(this.partition, record.key()) : this.partition,
-				Digests.ofKey(record.key()));
+				Digests.ofKey(record.key()), waiting.records().partyOf(record));
 		boolean isNeeded = isUnfinished.test(tombstone);
 		if (isNeeded) {
 			this.unfinished.put(record.offset(), tombstone);
@@ -101,7 +102,9 @@ final class Tombstones {
 
 	private static boolean isInBacklog(Tombstone tombstone, Waiting waiting) {
 		BacklogStrategy.Backlog backlog = waiting.records().backlogOf(tombstone.digest());
-		return backlog != null && backlog.from() <= tombstone.offset();
+		return (backlog != null && backlog.from() <= tombstone.offset())
+				|| (tombstone.party() != null && tombstone.party().from() <= tombstone.offset()
+						&& waiting.records().hasBacklog(tombstone.orderKey(), tombstone.offset()));
 	}
 
 	/** Whether the last search ran out of time. */
@@ -116,13 +119,18 @@ final class Tombstones {
 			long unread = old.lastKey();
 			return (record) -> record.offset() <= unread;
 		}
-		Map<Object, Long> lastByKey = new HashMap<>();
-		old.values().forEach((tombstone) -> lastByKey.put(tombstone.orderKey(), tombstone.offset()));
-		return (record) -> record.offset() <= lastByKey
-			.getOrDefault(this.isByKey ? record.polled().orderKey() : this.partition, -1L);
+		// It waits for the earlier records of its key, and of its deferred tenant.
+		Map<@Nullable Object, Long> last = new HashMap<>();
+		for (Tombstone tombstone : old.values()) {
+			last.put(tombstone.orderKey(), tombstone.offset());
+			last.put(tombstone.party(), (tombstone.party() != null) ? tombstone.offset() : -1);
+		}
+		return (record) -> record.offset() <= Math.max(
+				last.getOrDefault(this.isByKey ? record.polled().orderKey() : this.partition, -1L),
+				last.getOrDefault(record.range().backlogs().partyOf(record), -1L));
 	}
 
-	private record Tombstone(long offset, Object orderKey, long digest) {
+	private record Tombstone(long offset, Object orderKey, long digest, BacklogStrategy.@Nullable Backlog party) {
 	}
 
 }

@@ -85,6 +85,9 @@ public final class Admission {
 		if (!isOrdered) {
 			add(ending,                                                          Kind.SOURCE);
 		}
+		if (settings.ordering() == Ordering.LATEST) {
+			add(NewestOfKey::endIfOutdated,                                      Kind.SOURCE);
+		}
 		if (admissionSettings.followsSchedules()) {
 			add(this.secondCopies,                                               Kind.SIDE);
 		}

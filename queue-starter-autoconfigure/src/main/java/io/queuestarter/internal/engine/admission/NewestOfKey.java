@@ -45,6 +45,20 @@ public record NewestOfKey(Outcomes outcomes) implements Superseding<Delivery> {
 		return null;
 	}
 
+	/**
+	 * The rule of admission that ends a record of a deferred tenant whose successor waits
+	 * in the log.
+	 */
+	static @Nullable AdmissionDecision endIfOutdated(Delivery delivery, ConsumerRecord<byte[], byte[]> record,
+			Lane lane) {
+		NewestOfKey rule = delivery.order().isOutdated() ? new NewestOfKey(lane.settler().outcomes()) : null;
+		return (rule == null || rule.scopeOf(delivery) == null) ? null : (older, parkedRecords, copyWriter) -> {
+			if (older.move(DeliveryState.QUEUED, DeliveryState.DECIDING)) {
+				rule.end(older);
+			}
+		};
+	}
+
 	/** Some producers send an empty key for none. */
 	@Override
 	public @Nullable Object scopeOf(Delivery delivery) {

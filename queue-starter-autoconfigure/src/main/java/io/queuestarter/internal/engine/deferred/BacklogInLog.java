@@ -3,6 +3,7 @@ package io.queuestarter.internal.engine.deferred;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
 import io.queuestarter.internal.engine.delivery.range.LostRecords;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
@@ -14,7 +15,7 @@ import io.queuestarter.internal.engine.ledger.DeferredKey;
  * has <em>passed</em> one. This class keeps those positions. <em>Consumer thread
  * only</em>, except where a method says otherwise.
  */
-public abstract class BacklogInLog implements BacklogStrategy.Backlog {
+public abstract sealed class BacklogInLog implements BacklogStrategy.Backlog permits DeferredBacklog, PartyBacklog {
 
 	/** Heap that a record takes besides its content. */
 	static final int RECORD_BYTES = 300;
@@ -42,6 +43,9 @@ public abstract class BacklogInLog implements BacklogStrategy.Backlog {
 
 	/** Volatile; no unfinished record lies before this offset. */
 	private volatile long from;
+
+	/** Volatile; see {@link #firstInLog()}. */
+	private volatile long firstInLog;
 
 	/** The former owner's count covers the offsets before this one. */
 	private final long inheritedEnd;
@@ -155,10 +159,20 @@ public abstract class BacklogInLog implements BacklogStrategy.Backlog {
 
 	/** Notes that a record has left the memory unfinished, and must be read again. */
 	void returned(long offset) {
-		this.cursor = Math.min(this.cursor, offset);
-		this.last = Math.max(this.last, offset);
 		this.inLog++;
+		expect(offset, offset);
+	}
+
+	/** Notes that the log may have its records from one offset to another. */
+	void expect(long first, long last) {
+		this.cursor = hasRecordsInLog() ? Math.min(this.cursor, first) : first;
+		this.last = Math.max(this.last, last);
 		show();
+	}
+
+	/** Counts a record that a party has passed on, unless it is in memory already. */
+	void passedOn(long offset) {
+		this.inLog += (offset >= this.cursor) ? 1 : 0;
 	}
 
 	/** Whether its records are known to run, and not only as trials or retries. */
@@ -174,11 +188,29 @@ public abstract class BacklogInLog implements BacklogStrategy.Backlog {
 	/** Publishes the count after each change, because a snapshot may come at any time. */
 	void show() {
 		this.shownInLog = this.inLog + readAhead();
+		this.firstInLog = (readAhead() > 0 || hasRecordsInLog()) ? firstUndispatched()
+				: isReadToEnd() ? Long.MAX_VALUE : this.range.ledger().next();
+	}
+
+	/** The offset of the next record that it will dispatch, or a lower one. */
+	long firstUndispatched() {
+		return this.cursor;
+	}
+
+	/** That offset, or a very high one if it knows of no such record. Thread-safe. */
+	long firstInLog() {
+		return this.firstInLog;
+	}
+
+	/** Whether a record waits for an earlier one of its key that is in the log. */
+	static boolean waitsOutOfLine(@Nullable Delivery delivery) {
+		return delivery != null && delivery.waits().isParkedFor(WaitReason.KEY);
 	}
 
 	/** Notes that the log has no further record of it before an offset. */
 	public void skipTo(long offset) {
 		this.cursor = Math.max(this.cursor, Math.min(offset, this.range.ledger().next()));
+		show();
 	}
 
 	/**
@@ -240,6 +272,14 @@ public abstract class BacklogInLog implements BacklogStrategy.Backlog {
 	 * Moves {@link #from()} past the settled records. A released record stays unfinished.
 	 */
 	abstract void advance();
+
+	/**
+	 * Whether it has a record at an offset that waits for no earlier one. Thread-safe.
+	 */
+	abstract boolean hasTurn(long offset);
+
+	/** Whether it may have an unfinished record at an offset that could start now. */
+	abstract boolean mayHold(long offset);
 
 	/** Whether all records that the reader has passed are finished. */
 	abstract boolean isEmpty();

@@ -122,13 +122,14 @@ public final class BacklogWatch {
 		}
 
 		/**
-		 * Whether its first record has failed, or waits for an outage, a stuck call or a
-		 * hold of its tenant.
+		 * Whether its first record has failed, or waits for an outage, a stuck call, a
+		 * hold of its tenant or a record in the log.
 		 */
 		public boolean isFailing() {
 			Delivery first = first();
 			return first.hasFailed() || first.waits().isHeld() || first.waits().isParkedFor(WaitReason.OUTAGE)
-					|| first.waits().isParkedFor(WaitReason.CALL) || first.waits().isParkedFor(WaitReason.RETRY_AFTER);
+					|| BacklogInLog.waitsOutOfLine(first) || first.waits().isParkedFor(WaitReason.CALL)
+					|| first.waits().isParkedFor(WaitReason.RETRY_AFTER);
 		}
 
 		/** Whether it takes a large part of its partition's memory for some time. */

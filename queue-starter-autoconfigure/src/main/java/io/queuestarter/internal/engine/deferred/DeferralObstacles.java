@@ -22,6 +22,8 @@ public final class DeferralObstacles {
 
 	private final PartitionLedger<Delivery> ledger;
 
+	private final AwaitedBacklogs awaited;
+
 	private final boolean isEnabled;
 
 	/**
@@ -38,7 +40,8 @@ public final class DeferralObstacles {
 
 	private @Nullable DeferralObstacle current;
 
-	DeferralObstacles(PartitionLedger<Delivery> ledger, boolean isEnabled) {
+	DeferralObstacles(PartitionLedger<Delivery> ledger, AwaitedBacklogs awaited, boolean isEnabled) {
+		this.awaited = awaited;
 		this.ledger = ledger;
 		this.isEnabled = isEnabled;
 	}
@@ -60,9 +63,16 @@ public final class DeferralObstacles {
 		if (!this.unfinishedBeforeRestored.isEmpty() && DeferredKeys.isDeferrable(record)) {
 			long digest = Digests.ofKey(record.key());
 			if (this.unfinishedBeforeRestored.contains(digest)) {
-				this.finishedOutOfTurn.put(digest, record.offset());
+				noteOutOfTurn(digest, record.offset());
 			}
 		}
+	}
+
+	/**
+	 * Notes a record that a former owner has finished before an earlier one of its key.
+	 */
+	void noteOutOfTurn(long digest, long offset) {
+		this.finishedOutOfTurn.merge(digest, offset, Math::max);
 	}
 
 	void advance() {
@@ -78,7 +88,8 @@ public final class DeferralObstacles {
 	 * @param first the key's first unfinished record
 	 */
 	public boolean hasFinishedOutOfTurn(Delivery first) {
-		return this.finishedOutOfTurn.getOrDefault(DeliveryOrder.digestOf(first), -1L) > first.offset()
+		long digest = DeliveryOrder.digestOf(first);
+		return this.finishedOutOfTurn.getOrDefault(digest, -1L) > first.offset() || this.awaited.hasEnded(digest)
 				|| Objects.requireNonNull(first.queue()).hasFinishedFollower(first);
 	}
 

@@ -8,7 +8,6 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
-import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.ledger.DeferredKey;
 
 /**
@@ -20,7 +19,10 @@ public final class DeferredBacklog extends BacklogInLog {
 	/** The records in memory, by offset. Other threads may read them. */
 	private final Deque<Delivery> inMemory = new ConcurrentLinkedDeque<>();
 
-	private final AwaitedBacklog awaited = new AwaitedBacklog();
+	private final AwaitedBacklogs awaited;
+
+	/** Its first offset when it was deferred or restored. */
+	private final long start;
 
 	private long bytes;
 
@@ -30,18 +32,27 @@ public final class DeferredBacklog extends BacklogInLog {
 	private boolean isUntried;
 
 	/** Creates the backlog of a key whose records have all been read so far. */
-	DeferredBacklog(PartitionRange range, long digest, List<Delivery> unfinished) {
-		super(range, digest, unfinished.get(0).offset());
+	DeferredBacklog(BacklogTable table, long digest, List<Delivery> unfinished) {
+		super(table.range, digest, unfinished.get(0).offset());
+		this.awaited = table.awaited;
+		this.start = from();
 		this.inheritedFrom = -1;
 		unfinished.forEach(this::add);
 	}
 
 	/** Continues the backlog of a former owner. */
-	DeferredBacklog(PartitionRange range, DeferredKey stored) {
-		super(range, stored, Long.MAX_VALUE);
+	DeferredBacklog(BacklogTable table, DeferredKey stored) {
+		super(table.range, stored, Long.MAX_VALUE);
+		this.awaited = table.awaited;
+		this.start = from();
 		this.inheritedFrom = stored.from();
 		this.isUntried = true;
-		this.awaited.awaitUpTo(last());
+		this.awaited.add(digest(), this, this.range.ledger().knownEnd() - 1);
+	}
+
+	/** No record before this offset has ever belonged to it. */
+	long start() {
+		return Math.min(this.start, from());
 	}
 
 	/**
@@ -66,17 +77,28 @@ public final class DeferredBacklog extends BacklogInLog {
 		return this.isUntried;
 	}
 
-	/** A record is the next only if no held record goes first. */
 	@Override
 	boolean pass(long offset) {
-		boolean isNext = super.pass(offset);
-		this.awaited.awaitUpTo(offset);
-		return isNext && this.awaited.isEmpty();
+		this.awaited.add(digest(), this, offset);
+		return super.pass(offset);
+	}
+
+	@Override
+	void expect(long first, long last) {
+		super.expect(first, last);
+		this.awaited.add(digest(), this, last);
+	}
+
+	/** Notes that parties may have its records up to an offset in the log. */
+	void expectUpTo(long last) {
+		long next = this.inMemory.getLast().offset() + 1;
+		if (next <= last) {
+			expect(next, last);
+		}
 	}
 
 	/** Adds the next record of the key, which has just been read. */
 	void addNext(Delivery delivery) {
-		this.awaited.dispatchBefore(delivery.offset());
 		add(delivery);
 		taken(delivery.offset());
 	}
@@ -90,19 +112,22 @@ public final class DeferredBacklog extends BacklogInLog {
 		return (long) delivery.polled().size() + RECORD_BYTES;
 	}
 
-	/**
-	 * Forgets the newest records in memory, as far as they only wait for their key. They
-	 * leave the dispatcher first, because ending a record there could start a later one.
-	 */
-	public void returnFollowersToLog() {
-		List<Delivery> records = List.copyOf(this.inMemory);
-		int count = records.isEmpty() ? 0 : this.awaited.withdrawFollowers(records);
-		for (int left = count; left > 0; left--) {
-			Delivery follower = this.inMemory.removeLast();
-			this.bytes -= bytesOf(follower);
-			returned(follower.offset());
-			follower.release();
+	/** Forgets the newest records in memory, as far as they only wait for their key. */
+	void returnFollowersToLog() {
+		List<Delivery> followers = this.inMemory.stream().skip(1).toList();
+		if (!followers.isEmpty()) {
+			this.awaited.returnToLog(followers, this, (follower) -> this.bytes -= bytesOf(this.inMemory.removeLast()));
 		}
+	}
+
+	@Override
+	boolean hasTurn(long offset) {
+		return mayHold(offset) && !waitsOutOfLine(first());
+	}
+
+	@Override
+	boolean mayHold(long offset) {
+		return from() == offset;
 	}
 
 	@Override
@@ -117,9 +142,6 @@ public final class DeferredBacklog extends BacklogInLog {
 		}
 		this.isUntried = this.isUntried
 				&& ((first == null) || !(first.hasFailed() || first.waits().isParked() || first.waits().isHeld()));
-		if (isReadToEnd()) {
-			this.awaited.dispatchAll();
-		}
 		advanced((first != null) ? first.offset() : Long.MAX_VALUE, ended);
 	}
 
@@ -136,11 +158,6 @@ public final class DeferredBacklog extends BacklogInLog {
 	@Override
 	Iterable<Delivery> inMemory() {
 		return this.inMemory;
-	}
-
-	/** The scheduled and merged records that wait for this backlog. Thread-safe. */
-	AwaitedBacklog awaited() {
-		return this.awaited;
 	}
 
 }

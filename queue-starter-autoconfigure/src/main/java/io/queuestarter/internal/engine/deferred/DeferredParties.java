@@ -1,6 +1,7 @@
 package io.queuestarter.internal.engine.deferred;
 
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -14,8 +15,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
@@ -24,17 +25,16 @@ import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
-import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
-import io.queuestarter.internal.engine.delivery.range.DeferralObstacle;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
+import io.queuestarter.internal.engine.gate.Obstacle;
 import io.queuestarter.internal.engine.ledger.DeferredKey;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 
 /**
- * The strategy of an unordered side partition with tenants or lanes: the backlog of a
- * {@linkplain PartyRule party} that is slow or held waits in the log instead of the
- * window (ADR 21). This is the table of such <em>deferred</em> parties. <em>Consumer
- * thread only</em>, except where a method says otherwise.
+ * The <em>deferred</em> parties in the {@link BacklogTable} of a side partition or an
+ * ordered source: the backlog of a {@linkplain PartyRule party} that is slow or held
+ * waits in the log instead of the window (ADR 21). <em>Consumer thread only</em>, except
+ * where a method says otherwise.
  */
 /*
  * It works as DeferredKeys does, but a party's records run in parallel, so its finished
@@ -49,7 +49,7 @@ import io.queuestarter.internal.engine.ledger.OffsetRanges;
  * keeps its rule, but ends at the offsets that the former owner has read. The new rule
  * applies from there on, so no record belongs to two backlogs.
  */
-public final class DeferredParties extends BacklogTable<PartyBacklog> {
+public final class DeferredParties {
 
 	/** A backlog with fewer waiting records takes less space in the window. */
 	private static final int MIN_RECORDS = 8;
@@ -68,7 +68,14 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 
 	private static final double NANOS_PER_SECOND = TimeUnit.SECONDS.toNanos(1);
 
+	private final BacklogTable table;
+
+	private final PartitionRange range;
+
 	private final PartyRule rule;
+
+	/** Volatile; in the order in which they were deferred. */
+	private volatile List<PartyBacklog> all = List.of();
 
 	/** That rule, and those of the backlogs of former owners. */
 	private final Map<List<String>, PartyRule> rules = new LinkedHashMap<>();
@@ -104,77 +111,105 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 
 	private boolean hasRefused;
 
-	/**
-	 * Creates the table of a partition that has just been assigned.
-	 * @param headers the headers that tell parties apart; without one, none is deferred
-	 * @param stored the parties that a former owner has deferred
-	 * @param ofOthers defers parties, and makes room among the records in the ledger
-	 */
-	public DeferredParties(PartitionRange range, List<String> headers, List<DeferredKey> stored,
-			BacklogStrategy ofOthers) {
-		super(range, ofOthers);
+	DeferredParties(BacklogTable table, List<String> headers) {
+		this.table = table;
+		this.range = table.range;
 		this.rule = this.rules.computeIfAbsent(headers, PartyRule::new);
-		for (DeferredKey key : stored) {
-			DeferredKey.Party party = Objects.requireNonNull(key.party());
-			PartyRule own = this.rules.computeIfAbsent(party.headers(), PartyRule::new);
-			long end = (own == this.rule) ? party.end() : Math.min(party.end(), range.ledger().knownEnd());
-			add(new PartyBacklog(range, own, key, party.finished(), end));
-			this.ruleFrom = (end != Long.MAX_VALUE) ? Math.max(this.ruleFrom, end) : this.ruleFrom;
-		}
 	}
 
-	@Override
-	void add(PartyBacklog backlog) {
-		super.add(backlog);
+	/** Continues the backlog of a former owner. */
+	PartyBacklog restore(DeferredKey key) {
+		DeferredKey.Party party = Objects.requireNonNull(key.party());
+		PartyRule own = this.rules.computeIfAbsent(party.headers(), PartyRule::new);
+		long end = (own == this.rule) ? party.end() : Math.min(party.end(), this.range.ledger().knownEnd());
+		this.ruleFrom = (end != Long.MAX_VALUE) ? Math.max(this.ruleFrom, end) : this.ruleFrom;
+		return add(new PartyBacklog(this.table, own, key, party.finished(), end));
+	}
+
+	private PartyBacklog add(PartyBacklog backlog) {
+		this.all = Stream.concat(this.all.stream(), Stream.of(backlog)).toList();
 		if (backlog.isOpenEnded()) {
 			this.deferred.put(backlog.digest(), backlog);
 		}
+		return backlog;
 	}
 
-	@Override
 	void remove(PartyBacklog backlog) {
-		super.remove(backlog);
+		this.all = this.all.stream().filter((other) -> other != backlog).toList();
 		this.deferred.remove(backlog.digest(), backlog);
 		countReserve();
 	}
 
-	@Override
-	public @Nullable Delivery admit(PartitionRange range, ConsumerRecord<byte[], byte[]> record,
-			Function<ConsumerRecord<byte[], byte[]>, RecordContext> contexts, long nowNanos) {
-		boolean isRestored = range.isSettledBefore(record);
-		long offset = record.offset();
-		long digest = this.rule.digestOf(record);
-		// A former owner lists the records of a backlog as settled, so that is asked
-		// first.
-		PartyBacklog backlog = covering(record, digest);
-		if (backlog != null) {
-			if (backlog.pass(offset) && hasRoom(backlog)) {
-				backlog.keep(record);
-			}
-			return null;
+	/** Thread-safe. */
+	public List<PartyBacklog> all() {
+		return this.all;
+	}
+
+	/** Thread-safe. */
+	public boolean isEmpty() {
+		return this.all.isEmpty();
+	}
+
+	/** The digest of a record's party by today's headers, or 0 if there are none. */
+	long digestOf(ConsumerRecord<byte[], byte[]> record) {
+		return this.rule.headers().isEmpty() ? 0 : this.rule.digestOf(record);
+	}
+
+	/** Takes a record of a backlog from the partition's reader. */
+	void pass(PartyBacklog backlog, ConsumerRecord<byte[], byte[]> record) {
+		this.table.noteKey(backlog, record);
+		if (backlog.pass(record.offset()) && hasRoom(backlog)) {
+			backlog.keep(record);
 		}
-		if (isRestored) {
-			range.ledger().appendSettled(offset);
-			OpenOffsets party = this.inLedger.get(digest);
-			if (party != null) {
-				party.finish(offset, Long.MAX_VALUE);
-			}
-			return null;
-		}
-		Delivery delivery = range.admit(record, contexts.apply(record), nowNanos);
-		if (offset >= this.ruleFrom && !this.rule.headers().isEmpty() && !this.deferred.containsKey(digest)) {
+	}
+
+	/** Notes a record that has entered the ledger, and could be deferred. */
+	void follow(Delivery delivery, long digest) {
+		if (delivery.offset() >= this.ruleFrom && !this.rule.headers().isEmpty()
+				&& !this.deferred.containsKey(digest)) {
 			this.inLedger.computeIfAbsent(digest, (same) -> new OpenOffsets(OffsetRanges.EMPTY)).add(delivery);
 			delivery.onEnd(() -> this.ended.add(new Ended(delivery, digest, null)));
 		}
-		return delivery;
 	}
 
-	@Override
-	public @Nullable PartyBacklog covering(ConsumerRecord<byte[], byte[]> record) {
-		return covering(record, this.rule.digestOf(record));
+	/** Notes a record that the ledger has settled without running it. */
+	void finishedInLedger(long digest, long offset) {
+		OpenOffsets party = this.inLedger.get(digest);
+		if (party != null) {
+			party.finish(offset, Long.MAX_VALUE);
+		}
 	}
 
-	private @Nullable PartyBacklog covering(ConsumerRecord<byte[], byte[]> record, long digest) {
+	/** Calls a record in memory finished, because its key has been deferred. */
+	void leaveToKey(Delivery delivery) {
+		this.all.forEach((backlog) -> backlog.leaveToKey(delivery));
+		this.inLedger.values().removeIf((party) -> finishInLedger(party, delivery));
+	}
+
+	/** Returns whether that was the last record of the party in the ledger. */
+	private static boolean finishInLedger(OpenOffsets party, Delivery delivery) {
+		if (party.remove(delivery) && !party.records().isEmpty()) {
+			party.finish(delivery.offset(), Long.MAX_VALUE);
+			party.forgetBefore(party.records().firstKey());
+		}
+		return party.records().isEmpty();
+	}
+
+	/** Whether a deferred party lists its record at an offset as finished. */
+	boolean hasFinished(long digest, long offset) {
+		PartyBacklog backlog = this.deferred.get(digest);
+		return backlog != null && backlog.open().isFinished(offset);
+	}
+
+	/** The backlog that must still get this record, or null. */
+	@Nullable PartyBacklog covering(ConsumerRecord<byte[], byte[]> record) {
+		return isEmpty() ? null : covering(record, digestOf(record));
+	}
+
+	@Nullable PartyBacklog covering(ConsumerRecord<byte[], byte[]> record, long digest) {
+		if (isEmpty() || (this.table.isOrdered && !DeferredKeys.isDeferrable(record))) {
+			return null;
+		}
 		PartyBacklog current = this.deferred.get(digest);
 		if (current != null && current.lacks(record.offset())) {
 			return current;
@@ -182,7 +217,7 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 		if (record.offset() < this.ruleFrom) {
 			for (PartyRule former : this.rules.values()) {
 				long own = former.digestOf(record);
-				for (PartyBacklog backlog : all()) {
+				for (PartyBacklog backlog : this.all) {
 					if (backlog.digest() == own && backlog.lacks(record.offset())) {
 						return backlog;
 					}
@@ -199,15 +234,17 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 	 */
 	public boolean deferWhile(BooleanSupplier needsRoom) {
 		this.hasRefused = false;
-		// Which records of a party a former owner has finished there is unknown.
-		if (this.range.ledger().restoredRangesAhead() > 0 || !needsRoom.getAsBoolean()) {
+		if (!this.table.mayDefer() || !needsRoom.getAsBoolean()) {
 			return false;
 		}
-		advance();
-		int before = size();
+		this.table.advance();
+		int before = this.all.size();
 		Map<Long, Long> waiting = new LinkedHashMap<>();
 		boolean lacksMemory = this.range.memory().isNearlySpent();
 		this.inLedger.forEach((digest, party) -> {
+			if (this.table.isOrdered && !isHeldBack(party.records().lastEntry().getValue())) {
+				return;
+			}
 			if (party.records().size() >= MIN_RECORDS) {
 				waiting.put(digest, party.records().values().stream().filter(DeferredParties::waitsForItsTurn).count());
 			}
@@ -216,8 +253,11 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 				waiting.merge(digest, (long) MIN_RECORDS, Math::max);
 			}
 		});
+		if (this.table.isOrdered && isEmpty() && !isWorthTheSpace(waiting.values())) {
+			return false;
+		}
 		List<Map.Entry<Long, Long>> largestFirst = new ArrayList<>(waiting.entrySet());
-		if (areTooMany(waiting.keySet())) {
+		if (!this.table.isOrdered && areTooMany(waiting.keySet())) {
 			largestFirst.removeIf((party) -> !Objects.requireNonNull(this.inLedger.get(party.getKey())).isDense());
 		}
 		largestFirst.sort(Map.Entry.<Long, Long>comparingByValue().reversed());
@@ -232,16 +272,28 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 			.map((party) -> this.inLedger.get(party.getKey()))
 			.filter(Objects::nonNull)
 			.map((party) -> party.records().lastEntry().getValue())
-			.anyMatch((last) -> last.polled().isDropped() || isStalled(last));
-		return size() > before;
+			.anyMatch((last) -> this.table.isOrdered || last.polled().isDropped() || isStalled(last));
+		return this.all.size() > before;
 	}
 
 	/**
-	 * A slow or stalled party may have stayed in the window when room was last needed.
+	 * Whether the gate keeps the scope of a record from starting for a reason that may
+	 * last. A source keeps other backlogs in its window, because they get their turn.
 	 */
-	@Override
-	public @Nullable DeferralObstacle refusal() {
-		return this.hasRefused ? DeferralObstacle.TOO_MANY_PARTIES : null;
+	private static boolean isHeldBack(Delivery delivery) {
+		Obstacle closed = delivery.waits().closedBy();
+		return closed != null && !closed.fillsBuffer() && closed != Obstacle.PARTITION_PAUSE;
+	}
+
+	/** The first party takes much of the commit's space from the window. */
+	private boolean isWorthTheSpace(Collection<Long> waiting) {
+		long records = waiting.stream().filter((count) -> count >= MIN_RECORDS).mapToLong(Long::longValue).sum();
+		return records >= Math.min(MANY_RECORDS, this.range.outstandingInLedger() / 4);
+	}
+
+	/** Whether a slow or stalled party stayed in the window when room was last needed. */
+	boolean hasRefused() {
+		return this.hasRefused;
 	}
 
 	/**
@@ -251,7 +303,7 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 	 * end sooner.
 	 */
 	private boolean areTooMany(Set<Long> parties) {
-		return size() + parties.stream()
+		return this.table.size() + parties.stream()
 			.map((digest) -> Objects.requireNonNull(this.inLedger.get(digest)).records().lastEntry().getValue())
 			.filter((last) -> last.polled().history().attempts() == 0)
 			.count() > capacity();
@@ -277,30 +329,38 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 		int capacity = capacity();
 		OpenOffsets party = Objects.requireNonNull(this.inLedger.get(digest));
 		long ofFinished = Math.min(2L * party.ranges(), party.units(0, party.records().firstKey()));
-		return size() < capacity && waiting >= ((size() < capacity * 3 / 4) ? MIN_RECORDS : MANY_RECORDS)
+		return this.table.size() < capacity
+				&& waiting >= ((this.table.size() < capacity * 3 / 4) ? MIN_RECORDS : MANY_RECORDS)
 				&& ofFinished <= unitsOfDispatched();
 	}
 
-	private void defer(long digest) {
+	/** The parties that have records in the ledger, by digest. */
+	public List<Long> inLedger() {
+		return List.copyOf(this.inLedger.keySet());
+	}
+
+	/** Defers one of them, if the table {@linkplain BacklogTable#mayDefer() may}. */
+	public void defer(long digest) {
 		OpenOffsets open = Objects.requireNonNull(this.inLedger.remove(digest));
-		PartyBacklog backlog = new PartyBacklog(this.range, this.rule, digest, open);
-		add(backlog);
+		PartyBacklog backlog = add(new PartyBacklog(this.table, this.rule, digest, open));
+		this.table.add(backlog);
 		open.records().values().forEach(this.range::removeFromLedger);
 		backlog.returnUntried(Math.min(backlog.measure(1), unitsOfDispatched()) / 2 + 1);
 		this.range.ledger().advance();
 	}
 
-	@Override
-	public void advance() {
+	/**
+	 * Applies the ends of records.
+	 * @param looksAtAll whether to include those that their workers have yet to report
+	 */
+	void noteEnded(boolean looksAtAll) {
 		for (Ended next = this.ended.poll(); next != null; next = this.ended.poll()) {
 			noteIfSettled(next);
 		}
-		// The last commit must not miss a record whose worker has yet to report its end.
-		if (this.range.ranges().isRevoked()) {
-			all().forEach((backlog) -> backlog.inMemory()
+		if (looksAtAll) {
+			this.all.forEach((backlog) -> backlog.inMemory()
 				.forEach((delivery) -> noteIfSettled(new Ended(delivery, backlog.digest(), backlog))));
 		}
-		super.advance();
 	}
 
 	private void noteIfSettled(Ended record) {
@@ -313,14 +373,8 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 		if (backlog != null) {
 			backlog.settled(delivery);
 		}
-		else if (party != null && party.remove(delivery)) {
-			if (party.records().isEmpty()) {
-				this.inLedger.remove(record.digest());
-			}
-			else {
-				party.finish(delivery.offset(), Long.MAX_VALUE);
-				party.forgetBefore(party.records().firstKey());
-			}
+		else if (party != null && finishInLedger(party, delivery)) {
+			this.inLedger.remove(record.digest());
 		}
 	}
 
@@ -329,22 +383,29 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 	 * them.
 	 * @param mayDispatch is asked before each record
 	 */
-	public void dispatch(BooleanSupplier mayDispatch, Dispatch dispatch, long nowNanos) {
+	public void dispatch(BooleanSupplier mayDispatch, BacklogTable.Dispatch dispatch, long nowNanos) {
 		share(nowNanos);
-		for (PartyBacklog backlog : all()) {
+		for (PartyBacklog backlog : this.all) {
 
-			ConsumerRecord<byte[], byte[]> next = backlog.nextToDispatch();
-			for (; next != null && mayDispatch.getAsBoolean(); next = backlog.nextToDispatch()) {
-				ConsumerRecord<byte[], byte[]> record = next;
-				dispatch.admit(record, (context) -> {
-					Delivery delivery = deliveryOf(record, context, nowNanos);
-					delivery.onEnd(() -> this.ended.add(new Ended(delivery, backlog.digest(), backlog)));
-					backlog.dispatched(delivery);
-					return delivery;
-				});
+			backlog.passOnTo(this.table.keys());
+			while (backlog.nextToDispatch() instanceof ConsumerRecord<byte[], byte[]> record
+					&& mayDispatch.getAsBoolean()) {
+				dispatch.admit(record, (context) -> take(backlog, record, context, nowNanos));
+				backlog.passOnTo(this.table.keys());
 			}
-
 		}
+	}
+
+	private Delivery take(PartyBacklog backlog, ConsumerRecord<byte[], byte[]> record, RecordContext context,
+			long nowNanos) {
+		Delivery delivery = this.table.deliveryOf(record, context, nowNanos);
+		delivery.onEnd(() -> this.ended.add(new Ended(delivery, backlog.digest(), backlog)));
+		backlog.dispatched(delivery);
+		if (this.range.queues().own().getFirst().supersedes() && backlog.isOpenEnded() && PartyRule.isOriginal(record)
+				&& this.table.awaited.hasLater(backlog, delivery)) {
+			delivery.order().markOutdated();
+		}
+		return delivery;
 	}
 
 	/**
@@ -356,7 +417,7 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 	private void share(long nowNanos) {
 		double decay = Math.exp(-Math.max(0, nowNanos - this.sharedNanos) / NANOS_PER_SECOND);
 		this.sharedNanos = nowNanos;
-		List<PartyBacklog> modestFirst = new ArrayList<>(all());
+		List<PartyBacklog> modestFirst = new ArrayList<>(this.all);
 		modestFirst.forEach((backlog) -> backlog.measure(decay));
 		countReserve();
 		if (this.range.suspects().exist()) {
@@ -392,14 +453,14 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 	 */
 	private void countReserve() {
 		// Backlogs still end while a closed partition waits for its running calls.
-		long waitingBytes = this.isClosed ? 0 : all().stream().mapToLong(PartyBacklog::waitingBytes).sum();
+		long waitingBytes = this.isClosed ? 0 : this.all.stream().mapToLong(PartyBacklog::waitingBytes).sum();
 		this.range.memory().moveToReserve(waitingBytes - this.inReserve);
 		this.inReserve = waitingBytes;
 	}
 
 	/** The dispatched records whose content is not needed soon. */
 	public List<Delivery> stalled() {
-		return all().stream()
+		return this.all.stream()
 			.flatMap((backlog) -> backlog.open().records().values().stream())
 			.filter((delivery) -> !delivery.polled().isDropped()
 					&& (isStalled(delivery) || delivery.waits().isParkedFor(WaitReason.RETRY)))
@@ -408,7 +469,7 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 
 	/** The units that the commit has for the dispatched records of all parties. */
 	private int unitsOfDispatched() {
-		int free = this.range.window().maxKeys() - entriesOfRules() - size();
+		int free = this.range.window().maxKeys() - entriesOfRules() - this.table.size();
 		return Math.max(0, (int) (free * SHARE_OF_DISPATCHED)) * UNITS_PER_ENTRY;
 	}
 
@@ -423,32 +484,42 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 		return Math.ceilDiv(length, 2 * UNITS_PER_ENTRY);
 	}
 
-	@Override
-	public int entries() {
-		return isEmpty() ? 0 : size() + entriesOfRules() + unitsOfDispatched() / UNITS_PER_ENTRY;
+	/** The space that the commit needs for parties besides their entries. */
+	int furtherEntries() {
+		return isEmpty() ? 0 : entriesOfRules() + unitsOfDispatched() / UNITS_PER_ENTRY;
 	}
 
 	/** Whether records run, and further ones can follow as soon as they have ended. */
 	public boolean isBusy() {
-		return all().stream().anyMatch(PartyBacklog::isBusy);
+		return this.all.stream().anyMatch(PartyBacklog::isBusy);
 	}
 
 	/**
 	 * The waiting records that keep further ones of their party from being dispatched.
 	 */
 	public List<Delivery> blocking(long nowNanos) {
-		return all().stream()
-			.flatMap((backlog) -> backlog.blocking(backlog.readAheadBytes() == 0 && !hasRoom(backlog), nowNanos)
-				.stream())
+		return this.all.stream()
+			.flatMap((backlog) -> backlog.blocking(isOutOfMemory(backlog), nowNanos).stream())
 			.toList();
 	}
 
-	@Override
-	public void setBytes(long total) {
+	/** The dispatched records of each party in which they keep further ones out. */
+	List<Collection<Delivery>> crowds() {
+		return this.all.stream()
+			.filter((backlog) -> backlog.isCrowded(isOutOfMemory(backlog)))
+			.map((backlog) -> backlog.open().records().values())
+			.toList();
+	}
+
+	private boolean isOutOfMemory(PartyBacklog backlog) {
+		return backlog.readAheadBytes() == 0 && !hasRoom(backlog);
+	}
+
+	void setBytes(long total) {
 		this.bytes = total;
 		// Shares change with the load, so each party may keep more while the sum fits.
-		if (all().stream().mapToLong(PartyBacklog::bytes).sum() > total + total / 2) {
-			all().forEach((backlog) -> backlog.limitReadAhead(bytesOf(backlog)));
+		if (this.all.stream().mapToLong(PartyBacklog::bytes).sum() > total + total / 2) {
+			this.all.forEach((backlog) -> backlog.limitReadAhead(bytesOf(backlog)));
 		}
 	}
 
@@ -462,60 +533,46 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 	}
 
 	/** Two records always fit, so that an outage pause has one that it has not tried. */
-	@Override
-	public boolean hasRoom(PartyBacklog backlog) {
+	boolean hasRoom(PartyBacklog backlog) {
 		boolean hasFew = backlog.readAheadBytes() == 0 && backlog.open().records().size() < PartyBacklog.MIN_DISPATCHED;
 		return (hasFew || (backlog.bytes() < bytesOf(backlog) && !this.range.memory().isOverBytes()))
 				&& !this.range.memory().queueBytes().isReserveSpent();
 	}
 
-	@Override
 	boolean isRunningOut(PartyBacklog backlog) {
 		return hasRoom(backlog) && backlog.readAheadBytes() <= Math.max(0, bytesOf(backlog) - backlog.bytes()) / 2;
 	}
 
-	@Override
-	public void readAgain(PartyBacklog backlog, ConsumerRecord<byte[], byte[]> record, Dispatch dispatch,
-			long nowNanos) {
-		backlog.keep(record);
-	}
-
-	@Override
-	public void close() {
-		all().forEach((backlog) -> backlog.limitReadAhead(0));
+	void close() {
+		this.all.forEach((backlog) -> backlog.limitReadAhead(0));
 		this.isClosed = true;
 		countReserve();
 	}
 
-	@Override
-	public boolean hasTurn(long offset) {
-		return all().stream().anyMatch((backlog) -> backlog.open().records().containsKey(offset));
-	}
-
-	@Override
-	public boolean mayHold(long offset) {
-		return all().stream().anyMatch((backlog) -> backlog.mayHold(offset));
-	}
-
-	@Override
-	public boolean mayHold(ConsumerRecord<byte[], byte[]> record) {
+	/**
+	 * The backlog in which a record that was read may be unfinished, or null.
+	 * Thread-safe.
+	 */
+	@Nullable PartyBacklog of(ConsumerRecord<byte[], byte[]> record) {
 		// A rule is not thread-safe, so this one is new.
 		Map<List<String>, Long> digests = new HashMap<>();
-		return all().stream()
-			.anyMatch((backlog) -> backlog.from() <= record.offset() && backlog.digest() == digests
-				.computeIfAbsent(backlog.rule().headers(), (headers) -> new PartyRule(headers).digestOf(record)));
+		return this.all.stream()
+			.filter((backlog) -> backlog.from() <= record.offset() && backlog.digest() == digests
+				.computeIfAbsent(backlog.rule().headers(), (headers) -> new PartyRule(headers).digestOf(record)))
+			.findAny()
+			.orElse(null);
 	}
 
-	@Override
-	public @Nullable PartyBacklog partyOf(Delivery delivery) {
-		return all().stream()
+	/** The backlog that has a record in memory, or null. Thread-safe. */
+	@Nullable PartyBacklog of(Delivery delivery) {
+		return this.all.stream()
 			.filter((backlog) -> backlog.open().records().get(delivery.offset()) == delivery)
 			.findAny()
 			.orElse(null);
 	}
 
-	@Override
-	public CompletableFuture<Boolean> actOutOfTurn(long offset, Consumer<Delivery> action) {
+	/** See {@link BacklogTable#actOutOfTurn}. */
+	CompletableFuture<Boolean> actOutOfTurn(long offset, Consumer<Delivery> action) {
 		Request request = new Request(offset, action, new CompletableFuture<>());
 		this.requests.add(request);
 		return request.result();
@@ -538,13 +595,13 @@ public final class DeferredParties extends BacklogTable<PartyBacklog> {
 	 * memory, and lists them one by one when they have finished.
 	 * @param record the record at its offset, or {@code null} if the log has none
 	 */
-	public void answer(Request request, @Nullable ConsumerRecord<byte[], byte[]> record, Dispatch dispatch,
+	public void answer(Request request, @Nullable ConsumerRecord<byte[], byte[]> record, BacklogTable.Dispatch dispatch,
 			long nowNanos) {
-		all().forEach((backlog) -> backlog.returnIfReadAhead(request.offset()));
+		this.all.forEach((backlog) -> backlog.returnIfReadAhead(request.offset()));
 		PartyBacklog backlog = (record != null) ? covering(record) : null;
 		if (record != null && backlog != null) {
 			dispatch.admit(record, (context) -> {
-				Delivery delivery = deliveryOf(record, context, nowNanos);
+				Delivery delivery = this.table.deliveryOf(record, context, nowNanos);
 				delivery.onEnd(() -> this.ended.add(new Ended(delivery, backlog.digest(), backlog)));
 				backlog.open().add(delivery);
 				backlog.takenOutOfTurn();

@@ -2,7 +2,9 @@ package io.queuestarter.internal.engine.deferred;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Set;
@@ -18,6 +20,7 @@ import org.slf4j.LoggerFactory;
 import io.queuestarter.internal.engine.deferred.BacklogWatch.Backlog;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
+import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.range.DeferralObstacle;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.ledger.PartitionLedger;
@@ -56,6 +59,8 @@ public final class KeyDeferrer {
 
 	private final PartitionRange range;
 
+	private final BacklogTable table;
+
 	private final DeferredKeys keys;
 
 	private final List<Backlog> failing = new ArrayList<>();
@@ -70,9 +75,10 @@ public final class KeyDeferrer {
 	/** Records of failing and busy keys that deferring would not cover. */
 	private int scheduled;
 
-	private KeyDeferrer(PartitionRange range, DeferredKeys keys, List<Backlog> backlogs) {
+	private KeyDeferrer(PartitionRange range, BacklogTable table, List<Backlog> backlogs) {
 		this.range = range;
-		this.keys = keys;
+		this.table = table;
+		this.keys = table.keys();
 		this.isForMemory = !range.window().isNearlyFull();
 		for (Backlog backlog : backlogs) {
 			if (this.isForMemory && backlog.isFailing() && backlog.records().size() < MIN_RECORDS_FOR_MEMORY) {
@@ -98,14 +104,15 @@ public final class KeyDeferrer {
 	 * @param hasFreeSlots whether further records could run now; with tenants, that is
 	 * assumed
 	 */
-	public static void deferIfFull(PartitionRange range, DeferredKeys keys, boolean isShortOfMemory,
+	public static void deferIfFull(PartitionRange range, BacklogTable table, boolean isShortOfMemory,
 			Supplier<List<Backlog>> backlogs, BooleanSupplier mayReread, BooleanSupplier hasFreeSlots) {
+		DeferredKeys keys = table.keys();
 		DeferralObstacle obstacle = null;
 		// The crash search must find its suspects in the ledger. And while restored
 		// offsets lie ahead, they may hold finished records of any key.
 		if (keys.obstacles().isEnabled() && (isShortOfMemory || range.window().isNearlyFull())
-				&& !range.suspects().isSearching() && range.ledger().restoredRangesAhead() == 0) {
-			obstacle = new KeyDeferrer(range, keys, backlogs.get()).defer(mayReread.getAsBoolean(),
+				&& !range.suspects().isSearching() && table.mayDefer()) {
+			obstacle = new KeyDeferrer(range, table, backlogs.get()).defer(mayReread.getAsBoolean(),
 					hasFreeSlots.getAsBoolean());
 		}
 		if (obstacle == null && !range.ledger().isFull() && range.window().isFull()
@@ -115,6 +122,30 @@ public final class KeyDeferrer {
 		keys.obstacles().setCurrent(obstacle);
 	}
 
+	/**
+	 * Defers the keys that keep the other keys of a deferred party from being dispatched:
+	 * those that fail, and one that has half of its dispatched records.
+	 */
+	public static void deferWithinParties(BacklogTable table) {
+		Set<Long> chosen = new LinkedHashSet<>();
+		int room = Math.min(MAX_KEYS - table.keys().size(), table.range.window().maxKeys() * 3 / 4 - table.size());
+		for (Collection<Delivery> crowd : table.parties().crowds()) {
+			for (List<Delivery> records : PartyBacklog.byKey(crowd)) {
+				Delivery first = records.getFirst();
+				boolean isInTheWay = first.hasFailed() || BacklogInLog.waitsOutOfLine(first)
+						|| 2 * records.size() > crowd.size();
+				if (isInTheWay && records.size() >= MIN_RECORDS && chosen.size() < room
+						&& !first.waits().isParkedFor(WaitReason.OUTAGE)
+						&& !table.keys().obstacles().hasFinishedOutOfTurn(first)) {
+					chosen.add(DeliveryOrder.digestOf(first));
+				}
+			}
+		}
+		if (!chosen.isEmpty()) {
+			table.keys().defer(chosen);
+		}
+	}
+
 	private @Nullable DeferralObstacle defer(boolean mayReread, boolean hasFreeSlots) {
 		int stopping = this.failingKeys + (hasFreeSlots ? this.busy.size() : 0);
 		if (!mayReread) {
@@ -122,8 +153,9 @@ public final class KeyDeferrer {
 		}
 		boolean hasOutOfTurn = this.failing.removeIf(this::hasFinishedOutOfTurn);
 		hasOutOfTurn |= this.busy.removeIf(this::hasFinishedOutOfTurn);
-		int deferred = this.keys.all().size();
-		int room = Math.min(MAX_KEYS + RESERVE_FOR_FAILING, this.range.window().maxKeys());
+		int deferred = this.keys.size();
+		int room = Math.min(MAX_KEYS + RESERVE_FOR_FAILING,
+				this.range.window().maxKeys() - this.table.parties().all().size());
 		int roomOfBusy = room * MAX_KEYS / (MAX_KEYS + RESERVE_FOR_FAILING);
 		List<Backlog> ofFailing = first(this.failing, (this.isForMemory ? roomOfBusy : room) - deferred);
 		List<Backlog> ofBoth = Stream
@@ -172,7 +204,7 @@ public final class KeyDeferrer {
 		});
 		long span = Math.max(0, ledger.next() - others.getMin());
 		boolean fits = this.range.window()
-			.wouldFit(span, (int) others.getCount(), this.keys.all().size() + chosen.size());
+			.wouldFit(span, (int) others.getCount(), this.table.entries() + chosen.size());
 		if (fits) {
 			this.keys.defer(chosen.stream()
 				.map((backlog) -> DeliveryOrder.digestOf(backlog.first()))

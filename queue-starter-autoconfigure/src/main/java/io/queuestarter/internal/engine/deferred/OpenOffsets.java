@@ -101,9 +101,14 @@ final class OpenOffsets {
 		this.finished.put(first, last);
 	}
 
-	boolean isFinished(long offset) {
+	/** The first offset from this one on that no finished range has. */
+	long nextUnfinished(long offset) {
 		Map.Entry<Long, Long> range = this.finished.floorEntry(offset);
-		return range != null && offset <= range.getValue();
+		return (range != null) ? Math.max(offset, range.getValue() + 1) : offset;
+	}
+
+	boolean isFinished(long offset) {
+		return nextUnfinished(offset) > offset;
 	}
 
 	/** Forgets the ranges that end before the first unfinished record. */

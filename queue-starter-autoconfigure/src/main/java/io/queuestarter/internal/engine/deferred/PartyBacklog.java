@@ -2,10 +2,15 @@ package io.queuestarter.internal.engine.deferred;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
@@ -14,8 +19,8 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
-import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.RangeMemory;
+import io.queuestarter.internal.engine.dispatch.TaskQueue;
 import io.queuestarter.internal.engine.ledger.DeferredKey;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 
@@ -40,6 +45,8 @@ public final class PartyBacklog extends BacklogInLog {
 
 	/** After at most this time, it exchanges them for records that it has not tried. */
 	private static final long MAX_EXCHANGE_SECONDS = 300;
+
+	private final BacklogTable table;
 
 	private final PartyRule rule;
 
@@ -88,8 +95,9 @@ public final class PartyBacklog extends BacklogInLog {
 	private List<Delivery> exchanged = List.of();
 
 	/** Creates the backlog of a party whose records have all been read so far. */
-	PartyBacklog(PartitionRange range, PartyRule rule, long digest, OpenOffsets open) {
-		super(range, digest, open.records().firstKey());
+	PartyBacklog(BacklogTable table, PartyRule rule, long digest, OpenOffsets open) {
+		super(table.range, digest, open.records().firstKey());
+		this.table = table;
 		this.rule = rule;
 		this.open = open;
 		this.end = Long.MAX_VALUE;
@@ -98,8 +106,9 @@ public final class PartyBacklog extends BacklogInLog {
 	}
 
 	/** Continues the backlog of a former owner. */
-	PartyBacklog(PartitionRange range, PartyRule rule, DeferredKey stored, OffsetRanges finished, long end) {
-		super(range, stored, end);
+	PartyBacklog(BacklogTable table, PartyRule rule, DeferredKey stored, OffsetRanges finished, long end) {
+		super(table.range, stored, end);
+		this.table = table;
 		this.rule = rule;
 		this.open = new OpenOffsets(finished);
 		this.end = end;
@@ -137,13 +146,34 @@ public final class PartyBacklog extends BacklogInLog {
 				&& !this.open.records().containsKey(offset);
 	}
 
-	/** Whether the record at an offset may be one of its unfinished records. */
+	/**
+	 * The first offset from this one on at which it may lack a record, or a very high
+	 * one.
+	 */
+	long nextLacked(long offset) {
+		long next = this.open.nextUnfinished(Math.max(offset, cursor()));
+		return (next < this.end) ? next : Long.MAX_VALUE;
+	}
+
+	@Override
+	boolean hasTurn(long offset) {
+		Delivery delivery = this.open.records().get(offset);
+		return delivery != null && !(this.table.isOrdered && (waitsOutOfLine(delivery) || isFollower(delivery)));
+	}
+
+	private static boolean isFollower(Delivery delivery) {
+		TaskQueue<Delivery> queue = delivery.queue();
+		return queue != null && queue.isFollower(delivery);
+	}
+
+	@Override
 	boolean mayHold(long offset) {
 		return this.open.records().containsKey(offset) || (offset >= firstUndispatched()
 				&& !this.open.isFinished(offset) && (offset < cursor() || offset <= last()));
 	}
 
-	private long firstUndispatched() {
+	@Override
+	long firstUndispatched() {
 		return this.readAhead.isEmpty() ? cursor() : this.readAhead.element().offset();
 	}
 
@@ -184,6 +214,16 @@ public final class PartyBacklog extends BacklogInLog {
 				: null;
 	}
 
+	/** Passes on its next records as far as deferred keys cover them. */
+	void passOnTo(DeferredKeys keys) {
+		while (!this.readAhead.isEmpty() && keys.of(this.readAhead.element()) instanceof DeferredBacklog key) {
+			long offset = uncount(this.readAhead.remove()).offset();
+			finish(offset);
+			key.passedOn(offset);
+			show();
+		}
+	}
+
 	private boolean fitsIntoCommit(long offset) {
 		return this.open.records().size() < MIN_DISPATCHED || this.open.units(1, offset) <= this.share;
 	}
@@ -218,39 +258,66 @@ public final class PartyBacklog extends BacklogInLog {
 	 * Returns the dispatched records to the log that have not begun, except the first.
 	 */
 	void returnUntried(int kept) {
-		int left = kept;
-		boolean hasReturned = false;
-		for (Delivery delivery : this.open.records().values()) {
-			if (isUntried(delivery) && left-- <= 0 && delivery.releaseIfUntried()) {
-				limitReadAhead(0);
+		List<Delivery> untried = this.open.records()
+			.values()
+			.stream()
+			.filter(PartyBacklog::isUntried)
+			.skip(kept)
+			.toList();
+		if (untried.isEmpty()) {
+			return;
+		}
+		limitReadAhead(0);
+		if (this.table.isOrdered) {
+			byKey(untried).forEach((ofKey) -> this.table.awaited.returnToLog(ofKey, this, this.open::remove));
+			return;
+		}
+		for (Delivery delivery : untried) {
+			if (delivery.releaseIfUntried()) {
 				this.open.remove(delivery);
 				returned(delivery.offset());
-				hasReturned = true;
 			}
 		}
-		if (hasReturned) {
-			this.range.queues().dropEnded();
-		}
+		this.range.queues().dropEnded();
+	}
+
+	/** The records of each key, in their order. */
+	static Collection<List<Delivery>> byKey(Collection<Delivery> records) {
+		return records.stream()
+			.collect(Collectors.groupingBy((delivery) -> Objects.requireNonNull(delivery.polled().orderKey()),
+					LinkedHashMap::new, Collectors.toList()))
+			.values();
 	}
 
 	/** Whether a record would be the same if it were read again. */
 	static boolean isUntried(Delivery delivery) {
-		return !delivery.isBegun() && !delivery.mayHaveCopy() && !delivery.polled().hasRestoreAction()
-				&& !delivery.waits().isWithFormerOwner() && !delivery.waits().isParkedFor(WaitReason.SUSPECT)
-				&& !delivery.waits().isParkedFor(WaitReason.INBOX);
+		return !delivery.isBegun() && !delivery.isEnded() && !delivery.mayHaveCopy()
+				&& !delivery.polled().hasRestoreAction() && !delivery.waits().isWithFormerOwner()
+				&& !delivery.waits().isParkedFor(WaitReason.SUSPECT) && !delivery.waits().isParkedFor(WaitReason.INBOX);
 	}
 
 	/** Notes a dispatched record that is settled. */
 	void settled(Delivery delivery) {
 		if (this.open.remove(delivery)) {
-			boolean isAllRead = this.readAhead.isEmpty() && !hasRecordsInLog();
-			this.open.finish(delivery.offset(), isAllRead ? this.range.ledger().next() : firstUndispatched());
+			finish(delivery.offset());
 			this.ended++;
 			// A record that was only exchanged says nothing about the pace.
 			this.recentlyEnded += this.exchanged.contains(delivery) ? 0 : 1;
 			this.exchanges = (delivery.state() != DeliveryState.SETTLED) ? this.exchanges : 0;
 			this.isUntried = false;
 		}
+	}
+
+	/** Calls a dispatched record finished, because its key has been deferred. */
+	void leaveToKey(Delivery delivery) {
+		if (this.open.remove(delivery)) {
+			finish(delivery.offset());
+		}
+	}
+
+	private void finish(long offset) {
+		boolean isAllRead = this.readAhead.isEmpty() && !hasRecordsInLog();
+		this.open.finish(offset, isAllRead ? this.range.ledger().next() : firstUndispatched());
 	}
 
 	/**
@@ -284,10 +351,35 @@ public final class PartyBacklog extends BacklogInLog {
 		}
 		this.recentlyEnded *= decay;
 		this.isRunning = !isInPause && running + (int) this.recentlyEnded > delayed;
-		// What runs in a pause is a trial.
-		this.wanted = MIN_DISPATCHED + 2 * (int) this.recentlyEnded + delayed
-				+ (isInPause ? Math.min(running + paused, MIN_DISPATCHED) : 2 * running);
+		// What runs in a pause is a trial. In order, tried records cannot be exchanged.
+		int trials = this.table.isOrdered ? running + paused : Math.min(running + paused, MIN_DISPATCHED);
+		this.wanted = MIN_DISPATCHED + 2 * (int) this.recentlyEnded + delayed + (isInPause ? trials : 2 * running)
+				+ (this.table.isOrdered ? followers() : 0);
 		return this.wanted;
+	}
+
+	/**
+	 * Counts the queued records behind one of their key that has begun, or that belongs
+	 * to somebody else. They must not keep the other keys from being dispatched.
+	 */
+	private int followers() {
+		Map<Object, Boolean> isTaken = new HashMap<>();
+		int count = 0;
+		for (Delivery delivery : this.open.records().values()) {
+			boolean isUntried = delivery.state() == DeliveryState.QUEUED && !delivery.isBegun();
+			// Asking the dispatcher takes its lock, so a party that finishes records does
+			// not.
+			boolean follows = isTaken.computeIfAbsent(Objects.requireNonNull(delivery.polled().orderKey()),
+					(key) -> !isUntried || (this.recentlyEnded < 1 && isFollower(delivery)));
+			count += (follows && isUntried) ? 1 : 0;
+		}
+		return count;
+	}
+
+	/** Whether its dispatched records keep further ones from being dispatched. */
+	boolean isCrowded(boolean isOutOfMemory) {
+		return (!this.readAhead.isEmpty() || hasRecordsInLog()) && this.open.records().size() < this.wanted
+				&& (isOutOfMemory || !fitsIntoCommit(firstUndispatched()));
 	}
 
 	private static boolean isPaused(Delivery delivery) {
@@ -350,8 +442,7 @@ public final class PartyBacklog extends BacklogInLog {
 	 * @param isOutOfMemory whether its dispatched records have spent its memory
 	 */
 	List<Delivery> blocking(boolean isOutOfMemory, long nowNanos) {
-		boolean isShort = (!this.readAhead.isEmpty() || hasRecordsInLog()) && this.open.records().size() < this.wanted
-				&& (isOutOfMemory || !fitsIntoCommit(firstUndispatched()));
+		boolean isShort = isCrowded(isOutOfMemory);
 		List<Delivery> blocking = new ArrayList<>();
 		List<Delivery> tried = new ArrayList<>();
 		for (Delivery delivery : this.open.records().values()) {
@@ -417,8 +508,8 @@ public final class PartyBacklog extends BacklogInLog {
 
 	@Override
 	DeferredKey stored() {
-		return new DeferredKey(digest(), from(), shownInLog() + this.open.records().size(),
-				new DeferredKey.Party(this.rule.headers(), this.open.finishedFrom(from()), this.end));
+		return new DeferredKey(digest(), from(), shownInLog() + this.open.records().size(), new DeferredKey.Party(
+				this.rule.headers(), this.open.finishedFrom(from()), this.end, this.table.isOrdered));
 	}
 
 	@Override

@@ -19,11 +19,11 @@ import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.Digests;
 
 /**
- * Divides the copies of a side partition into <em>parties</em>, whose records wait for
- * the same thing. Copies belong to one party if they agree in the headers that name
- * tenant, lane and circuit, and come from the same partition. Those that have failed,
- * were scheduled or were merged form a second party, so that they overtake the backlog of
- * the first. <em>Not thread-safe.</em>
+ * Divides the records of a partition into <em>parties</em>, whose records wait for the
+ * same thing. They belong to one party if they agree in the headers that name tenant,
+ * lane and circuit, and come from the same partition. Those that have failed, were
+ * scheduled or were merged form a second party, so that they overtake the backlog of the
+ * first. <em>Not thread-safe.</em>
  */
 /*
  * Commits name a party by its digest, and store the names of the headers. So the digest
@@ -44,23 +44,32 @@ public final class PartyRule {
 		Map<List<String>, Long> digests = new HashMap<>();
 		return progress.deferred()
 			.stream()
-			.anyMatch((key) -> key.party() != null && key.covers(record.offset()) && key.digest() == digests
-				.computeIfAbsent(key.party().headers(), (headers) -> new PartyRule(headers).digestOf(record)));
+			.anyMatch((key) -> key.party() != null && key.covers(record.offset())
+					&& (!key.party().isOrdered() || DeferredKeys.isDeferrable(record)) && key.digest() == digests
+						.computeIfAbsent(key.party().headers(), (headers) -> new PartyRule(headers).digestOf(record)));
+	}
+
+	/** Whether a record is no copy and has not waited, and so are all of its party. */
+	static boolean isOriginal(ConsumerRecord<byte[], byte[]> record) {
+		return !hasWaited(record) && StoredHeaders.bytes(record.headers(), KafkaHeaders.DLT_ORIGINAL_PARTITION) == null;
+	}
+
+	private static boolean hasWaited(ConsumerRecord<byte[], byte[]> record) {
+		return Schedule.hasHeader(record) || HeaderHistory.number(record, HeaderHistory.ATTEMPTS) > 0
+				|| HeaderHistory.number(record, HeaderHistory.MERGES) > 0;
 	}
 
 	List<String> headers() {
 		return this.headers;
 	}
 
-	long digestOf(ConsumerRecord<byte[], byte[]> record) {
+	public long digestOf(ConsumerRecord<byte[], byte[]> record) {
 		for (String header : this.headers) {
 			add(header);
 			add(Objects.requireNonNullElse(LenientHeaders.text(record.headers(), header), ""));
 		}
 		byte[] partition = StoredHeaders.bytes(record.headers(), KafkaHeaders.DLT_ORIGINAL_PARTITION);
-		boolean hasWaited = Schedule.hasHeader(record) || HeaderHistory.number(record, HeaderHistory.ATTEMPTS) > 0
-				|| HeaderHistory.number(record, HeaderHistory.MERGES) > 0;
-		this.sha256.update((byte) (hasWaited ? 1 : 0));
+		this.sha256.update((byte) (hasWaited(record) ? 1 : 0));
 		return ByteBuffer.wrap(this.sha256.digest((partition != null) ? partition : new byte[0])).getLong();
 	}
 

@@ -17,6 +17,9 @@ public final class OrderMarks {
 	/** Set before the delivery is dispatched. */
 	private boolean isPlain;
 
+	/** Set before the delivery is dispatched. */
+	private boolean isOutdated;
+
 	/** Volatile; written under the dispatcher's lock. */
 	private volatile @Nullable Predecessors predecessors;
 
@@ -51,6 +54,15 @@ public final class OrderMarks {
 
 	public void setPlain(boolean isPlain) {
 		this.isPlain = isPlain;
+	}
+
+	/** Whether a later plain record of its key and tenant waits in the log. */
+	public boolean isOutdated() {
+		return this.isOutdated;
+	}
+
+	public void markOutdated() {
+		this.isOutdated = true;
 	}
 
 	/** Notes records that it has superseded. */

@@ -406,29 +406,43 @@ final class KeyOrdering<T> {
 	}
 
 	/**
-	 * Removes the newest tasks of a key, as long as they are followers and can be
-	 * claimed. It stops at a finished follower, so that no finished task lies between
-	 * them. Other followers among them are removed, too, if they can be claimed.
+	 * Removes the newest tasks of a key, as long as they wait and can be claimed. It
+	 * stops at a finished follower, so that no finished task lies between them. Other
+	 * followers among them are removed, too, if they can be claimed.
 	 * @param tasks tasks of one key, in order of arrival
 	 * @return the number of tasks that were removed from the end of that list
 	 */
-	int withdrawFollowers(List<T> tasks, Predicate<T> claim) {
+	int withdrawNewest(List<T> tasks, Predicate<T> claim) {
 		int left = tasks.size();
 		KeyState<T> key = keyOf(tasks.getLast());
-		Entry<T> follower = (key != null) ? key.last : null;
-		while (key != null && follower != null && left > 0) {
+		if (key == null || !(key.owner == tasks.getLast() || isInChain(key, tasks.getLast()))) {
+			return 0;
+		}
+		for (Entry<T> follower = key.last; follower != null && left > 0;) {
 			Entry<T> earlier = follower.previous;
 			boolean isNext = follower.task == tasks.get(left - 1);
 			if (claim.test(follower.task)) {
 				remove(key, follower);
 				left -= isNext ? 1 : 0;
 			}
-			else if (isNext || this.order.wouldRepeat(follower.task)) {
-				break;
+			else if (isNext || this.order.wouldRepeat(follower.task) || !this.order.isFinished(follower.task)) {
+				return tasks.size() - left;
 			}
 			follower = earlier;
 		}
+		if (left > 0 && key.owner == tasks.get(left - 1) && key.slots == 0 && key.isPlain() && claim.test(key.owner)) {
+			withdrawOwner(key);
+			left--;
+		}
 		return tasks.size() - left;
+	}
+
+	private boolean isInChain(KeyState<T> key, T task) {
+		Entry<T> follower = key.last;
+		while (follower != null && follower.task != task) {
+			follower = follower.previous;
+		}
+		return follower != null;
 	}
 
 	/**

@@ -6,6 +6,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
 
@@ -139,15 +140,15 @@ public final class TaskQueue<T> {
 	}
 
 	/**
-	 * Takes the newest tasks of a key back, as far as they only wait for that key.
+	 * Takes the newest tasks of a key back, as far as they have no slot.
 	 * @param tasks tasks of one key, in the order in which they were submitted; at least
 	 * one
 	 * @param claim is asked for each task, also for other followers among them, and may
 	 * refuse; called under the lock
 	 * @return the number of tasks that were taken from the end of that list
 	 */
-	public int withdrawFollowers(List<T> tasks, Predicate<T> claim) {
-		return this.dispatcher.readKeys((keys) -> keys.withdrawFollowers(tasks, claim), 0);
+	public int withdrawNewest(List<T> tasks, Predicate<T> claim) {
+		return this.dispatcher.readKeys((keys) -> keys.withdrawNewest(tasks, claim), 0);
 	}
 
 	/**
@@ -156,6 +157,11 @@ public final class TaskQueue<T> {
 	 */
 	public boolean hasFinishedFollower(T task) {
 		return this.dispatcher.readKeys((keys) -> keys.hasFinishedFollower(task), false);
+	}
+
+	/** Reads something while no task of an ordered dispatcher gets a slot. */
+	public <R> R whileNoneStarts(Supplier<R> reader) {
+		return this.dispatcher.read(reader);
 	}
 
 	/** Whether another task owns the key of this one, also during a pause. */

@@ -3,6 +3,7 @@ package io.queuestarter.internal.engine.ledger;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * The progress of a partition above its watermark, as the commit metadata stores it. The
@@ -60,12 +61,21 @@ public record AckedSet(OffsetRanges settled, long startedEnd, List<Long> gapEnds
 
 	/**
 	 * Returns this progress with a shorter list of backlogs. The longest list of finished
-	 * ranges is halved. If there is none, the key that begins last is left out. No offset
-	 * from there on then stays settled, because nothing would cover the records of that
-	 * key.
+	 * ranges is halved. With key order, it is the list that ends last, and all later
+	 * offsets are reopened with it. If there is none, the key that begins last is left
+	 * out. No offset from there on then stays settled, because nothing would cover the
+	 * records of that key.
 	 */
 	AckedSet shortened() {
 		DeferredKey longest = Collections.max(this.deferred, Comparator.comparingInt(DeferredKey::ranges));
+		if (longest.ranges() > 0 && longest.isOrdered()) {
+			OffsetRanges last = this.deferred.stream()
+				.filter((key) -> key.ranges() > 0)
+				.map((key) -> Objects.requireNonNull(key.party()).finished())
+				.max(Comparator.comparingLong(OffsetRanges::end))
+				.orElseThrow();
+			return below(last.first(last.size() / 2));
+		}
 		if (longest.ranges() > 0) {
 			return new AckedSet(this.settled, this.startedEnd, this.gapEnds,
 					this.deferred.stream().map((key) -> key.equals(longest) ? key.halved() : key).toList());

@@ -55,7 +55,8 @@ import java.util.zip.CRC32C;
  * because a reader of {@code qs5} would take those for finished. The layout is the same.
  * <p>
  * With deferred tenants or lanes, the prefix is {@code qs7}, and each entry goes on with
- * its {@link PartyText}.
+ * its {@link PartyText}. In an ordered source, it is {@code qs8}. There, each entry goes
+ * on with the byte 0 for a key, or with the byte 1 and that text.
  * <p>
  * A text that {@linkplain #resize probes} the broker's limit is filled with marks of a
  * pause that has ended, or with padding of a bitmap in multiples of eight bytes.
@@ -91,6 +92,8 @@ public final class AckedSetCodec {
 	static final String PREFIX_WITH_NO_KEY = "qs6";
 
 	static final String PREFIX_WITH_PARTIES = "qs7";
+
+	static final String PREFIX_WITH_BOTH = "qs8";
 
 	static final char RUNS = 'r';
 
@@ -509,8 +512,8 @@ public final class AckedSetCodec {
 			if (this.keys.isEmpty()) {
 				return PREFIX;
 			}
-			if (this.keys.getFirst().party() != null) {
-				return PREFIX_WITH_PARTIES;
+			if (this.keys.stream().anyMatch((key) -> key.party() != null)) {
+				return this.keys.getFirst().isOrdered() ? PREFIX_WITH_BOTH : PREFIX_WITH_PARTIES;
 			}
 			return this.keys.stream().allMatch(DeferredKey::isNamedByHash) ? PREFIX_WITH_KEYS : PREFIX_WITH_NO_KEY;
 		}
@@ -563,12 +566,16 @@ public final class AckedSetCodec {
 		private void writeKeys(Header header) {
 			writeVarint(header.front() - header.watermark());
 			writeVarint(header.keys().size());
+			boolean hasBoth = header.prefix().equals(PREFIX_WITH_BOTH);
 			List<String> headers = List.of();
 			for (DeferredKey key : header.keys()) {
 				write(ByteBuffer.allocate(Long.BYTES).putLong(key.digest()).array());
 				writeVarint(key.from() - header.watermark());
 				writeVarint(key.records());
 				DeferredKey.Party party = key.party();
+				if (hasBoth) {
+					writeVarint((party != null) ? 1 : 0);
+				}
 				if (party != null) {
 					write(PartyText.write(party, headers, key.from(), header.watermark()));
 					headers = party.headers();
@@ -629,6 +636,7 @@ public final class AckedSetCodec {
 				case PREFIX_WITH_KEYS -> (char) (letter | 0x100);
 				case PREFIX_WITH_NO_KEY -> (char) (letter | 0x200);
 				case PREFIX_WITH_PARTIES -> (char) (letter | 0x400);
+				case PREFIX_WITH_BOTH -> (char) (letter | 0x800);
 				default -> letter;
 			};
 		}

@@ -72,7 +72,8 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark, L
 	private static boolean hasKeys(String metadata) {
 		return metadata.startsWith(AckedSetCodec.PREFIX_WITH_KEYS)
 				|| metadata.startsWith(AckedSetCodec.PREFIX_WITH_NO_KEY)
-				|| metadata.startsWith(AckedSetCodec.PREFIX_WITH_PARTIES);
+				|| metadata.startsWith(AckedSetCodec.PREFIX_WITH_PARTIES)
+				|| metadata.startsWith(AckedSetCodec.PREFIX_WITH_BOTH);
 	}
 
 	private static Optional<AckedSetText> read(long watermark, String prefix, char letter, byte[] body) {
@@ -164,14 +165,17 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark, L
 	/** Under {@code qs5}, each number is the hash of a key, whatever its value. */
 	private static List<DeferredKey> readKeys(long watermark, String prefix, ByteBuffer reader) {
 		List<DeferredKey> keys = new ArrayList<>();
-		DeferredKey.Party party = null;
+		boolean hasBoth = prefix.equals(AckedSetCodec.PREFIX_WITH_BOTH);
+		List<String> headers = List.of();
 		for (long left = readVarint(reader); left > 0; left--) {
 			long stored = reader.getLong();
 			long digest = prefix.equals(AckedSetCodec.PREFIX_WITH_KEYS) ? DeferredKey.digestOfHash(stored) : stored;
 			long from = Math.addExact(watermark, readVarint(reader));
 			long records = readVarint(reader);
-			if (prefix.equals(AckedSetCodec.PREFIX_WITH_PARTIES)) {
-				party = PartyText.read(reader, (party != null) ? party.headers() : List.of(), from, watermark);
+			DeferredKey.Party party = null;
+			if (hasBoth ? readVarint(reader) != 0 : prefix.equals(AckedSetCodec.PREFIX_WITH_PARTIES)) {
+				party = PartyText.read(reader, headers, from, watermark, hasBoth);
+				headers = party.headers();
 			}
 			keys.add(new DeferredKey(digest, from, records, party));
 		}

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
  * A backlog that waits in the log, as a commit stores it. The finished records of a key
  * are a prefix, so one offset describes the backlog, however long it is. The key
  * <em>covers</em> its unscheduled records from that offset on. They are unfinished, even
- * if the commit lists their offsets as settled. In a side partition, a tenant or lane
- * takes the place of the key.
+ * if the commit lists their offsets as settled. A tenant or lane may take the place of
+ * the key.
  *
  * @param digest 64 bits of a hash of the key or party, or {@link #NO_KEY}
  * @param from no covered record lies before this offset
@@ -39,6 +39,11 @@ public record DeferredKey(long digest, long from, long records, @Nullable Party 
 		return this.digest != NO_KEY && this.digest != BESIDE_NO_KEY;
 	}
 
+	/** Whether it is a backlog of an ordered source, and not of a side partition. */
+	public boolean isOrdered() {
+		return this.party == null || this.party.isOrdered();
+	}
+
 	/** Whether its record at an offset is unfinished. */
 	public boolean covers(long offset) {
 		return offset >= this.from
@@ -59,8 +64,8 @@ public record DeferredKey(long digest, long from, long records, @Nullable Party 
 	/** Returns this entry without the upper half of its finished ranges. */
 	DeferredKey halved() {
 		Party all = Objects.requireNonNull(this.party);
-		return new DeferredKey(this.digest, this.from, this.records,
-				new Party(all.headers(), all.finished().below(all.finished().first(ranges() / 2)), all.end()));
+		return new DeferredKey(this.digest, this.from, this.records, new Party(all.headers(),
+				all.finished().below(all.finished().first(ranges() / 2)), all.end(), all.isOrdered()));
 	}
 
 	/**
@@ -70,12 +75,14 @@ public record DeferredKey(long digest, long from, long records, @Nullable Party 
 	 * @param finished the offsets from {@code from} on at which it has no unfinished
 	 * record
 	 * @param end it covers no record from this offset on; usually {@link Long#MAX_VALUE}
+	 * @param isOrdered whether it is in an ordered source, where it covers no scheduled
+	 * record
 	 */
-	public record Party(List<String> headers, OffsetRanges finished, long end) {
+	public record Party(List<String> headers, OffsetRanges finished, long end, boolean isOrdered) {
 
 		private Party below(long offset) {
 			return new Party(this.headers, this.finished.below(offset),
-					(this.end != Long.MAX_VALUE) ? Math.min(this.end, offset) : this.end);
+					(this.end != Long.MAX_VALUE) ? Math.min(this.end, offset) : this.end, this.isOrdered);
 		}
 
 	}

@@ -94,7 +94,8 @@ final class PartyText {
 	}
 
 	/** Decodes what {@link #write} has written with the same arguments. */
-	static DeferredKey.Party read(ByteBuffer reader, List<String> before, long from, long watermark) {
+	static DeferredKey.Party read(ByteBuffer reader, List<String> before, long from, long watermark,
+			boolean isOrdered) {
 		long flags = AckedSetText.readVarint(reader);
 		List<String> headers = ((flags & HAS_HEADERS) != 0) ? readHeaders(reader) : before;
 		long end = ((flags & HAS_END) != 0) ? readOffset(reader, watermark) : Long.MAX_VALUE;
@@ -113,7 +114,7 @@ final class PartyText {
 				finished.add(first, position - 1);
 			}
 		}
-		return new DeferredKey.Party(headers, finished.build(), end);
+		return new DeferredKey.Party(headers, finished.build(), end, isOrdered);
 	}
 
 	private static List<String> readHeaders(ByteBuffer reader) {

@@ -157,7 +157,8 @@ public final class QueueLanes {
 				nowNanos);
 	}
 
-	private List<String> partyHeaders() {
+	/** The headers that name the tenant, lane and circuit of a record. */
+	public List<String> partyHeaders() {
 		String ofLanes = this.settings.lanes().served().isEmpty() ? null : this.settings.properties().lanes().header();
 		return Stream.concat(this.headers.keySet().stream(), Stream.ofNullable(ofLanes)).distinct().sorted().toList();
 	}

@@ -1,6 +1,5 @@
 package io.queuestarter.internal.engine.room;
 
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -14,9 +13,9 @@ import org.slf4j.LoggerFactory;
 import io.queuestarter.Ordering;
 import io.queuestarter.internal.engine.admission.Lane;
 import io.queuestarter.internal.engine.deferred.BacklogTable;
-import io.queuestarter.internal.engine.deferred.DeferredKeys;
 import io.queuestarter.internal.engine.deferred.DeferredParties;
 import io.queuestarter.internal.engine.deferred.Deferring;
+import io.queuestarter.internal.engine.deferred.KeyBudget;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
@@ -44,23 +43,23 @@ public final class BacklogStrategies {
 
 	private final List<String> partyHeaders;
 
-	/** The deferred tenants and lanes of each side partition. */
-	private final Map<TopicPartition, DeferredParties> sides = new HashMap<>();
+	private final KeyBudget keyBudget;
 
 	/** Null unless records wait for earlier ones. */
 	private final @Nullable OrderedBacklogs ordered;
 
-	/** The deferred keys of each source partition. Other threads read this map. */
-	private final Map<TopicPartition, DeferredKeys> sources = new ConcurrentHashMap<>();
+	/** The table of each partition that can have one. Other threads read this map. */
+	private final Map<TopicPartition, BacklogTable> tables = new ConcurrentHashMap<>();
 
 	/** Creates strategies that make no room. */
 	public BacklogStrategies(Deferring deferring) {
-		this(deferring, List.of());
+		this(deferring, List.of(), KeyBudget.OF_HEAP);
 	}
 
 	/** Creates strategies that make no room, but know the headers that name parties. */
-	public BacklogStrategies(Deferring deferring, List<String> partyHeaders) {
+	public BacklogStrategies(Deferring deferring, List<String> partyHeaders, KeyBudget keyBudget) {
 		this.deferring = deferring;
+		this.keyBudget = keyBudget;
 		this.ofSource = BacklogStrategy.NONE;
 		this.ofCopies = BacklogStrategy.NONE;
 		this.ofParties = BacklogStrategy.NONE;
@@ -76,22 +75,24 @@ public final class BacklogStrategies {
 			case UNORDERED -> false;
 			case KEY, PARTITION, LATEST -> true;
 		};
-		this.partyHeaders = keepsOrder ? List.of() : settings.partyHeaders();
+		this.partyHeaders = (keepsOrder && this.deferring != Deferring.ON) ? List.of() : settings.partyHeaders();
+		this.keyBudget = KeyBudget.OF_HEAP;
+		BooleanSupplier mayDeferParties = () -> settings.mayReread().getAsBoolean()
+				&& lanes.stream().noneMatch((lane) -> lane.circuits().hasKeysWithoutHeader());
 		RefetchSelector selector = new RefetchSelector(lanes, blockers, refetcher, surplus, keepsOrder);
 		if (keepsOrder) {
-			this.ofSource = new StayInLog(blockers, selector, lanes.size() > 1, this.sources);
+			this.ofSource = new StayInLog(blockers, selector, lanes.size() > 1, this.tables);
 			this.ofCopies = this.ofSource;
 			// It defers no party, but finishes those of a former owner without ordering.
 			this.ofParties = this.ofSource;
-			this.ordered = new OrderedBacklogs(this.sources, lanes, settings.ordering() != Ordering.PARTITION,
-					refetcher, settings.mayReread());
+			this.ordered = new OrderedBacklogs(this.tables, lanes, settings.ordering() != Ordering.PARTITION, refetcher,
+					selector, settings.mayReread(), mayDeferParties);
 		}
 		else {
 			this.ofSource = settings.readsLetters() ? new FailedLetters(blockers, selector) : new MoveAside(blockers);
 			SidePartition side = new SidePartition(blockers, selector);
 			this.ofCopies = side;
-			this.ofParties = new PartyDeferrer(this.sides, side, () -> settings.mayReread().getAsBoolean()
-					&& lanes.stream().noneMatch((lane) -> lane.circuits().hasKeysWithoutHeader()));
+			this.ofParties = new PartyDeferrer(this.tables, side, mayDeferParties);
 			this.ordered = null;
 		}
 	}
@@ -99,17 +100,19 @@ public final class BacklogStrategies {
 	/** Chooses the strategy of a partition that begins with some progress. */
 	public BacklogStrategy open(PartitionRange range, Progress progress) {
 		List<DeferredKey> stored = progress.above().deferred();
-		if (supportsParties(range.role()) && !(this.partyHeaders.isEmpty() && stored.isEmpty())) {
-			DeferredParties parties = new DeferredParties(range, this.partyHeaders, stored, this.ofParties);
-			this.sides.put(range.partition(), parties);
-			return parties;
+		List<String> ofSide = (this.ordered != null) ? List.of() : this.partyHeaders;
+		BacklogTable table;
+		if (supportsParties(range.role()) && !(ofSide.isEmpty() && stored.isEmpty())) {
+			table = new BacklogTable(range, stored, Deferring.UNSUPPORTED, ofSide, this.keyBudget, this.ofParties);
 		}
-		if (!supportsKeys(range.role())) {
+		else if (supportsKeys(range.role())) {
+			table = new BacklogTable(range, stored, this.deferring, this.partyHeaders, this.keyBudget, this.ofSource);
+		}
+		else {
 			return range.role().allowsSkipping() ? this.ofSource : this.ofCopies;
 		}
-		DeferredKeys keys = new DeferredKeys(range, stored, this.deferring, this.ofSource);
-		this.sources.put(range.partition(), keys);
-		return keys;
+		this.tables.put(range.partition(), table);
+		return table;
 	}
 
 	private boolean supportsKeys(TopicRole role) {
@@ -123,41 +126,28 @@ public final class BacklogStrategies {
 	/** The part of the stored progress from which a partition's strategy can continue. */
 	public Progress restore(TopicPartition partition, TopicRole role, Progress stored) {
 		List<DeferredKey> keys = stored.above().deferred();
-		boolean hasParties = !keys.isEmpty() && keys.getFirst().party() != null;
-		if (keys.isEmpty() || (hasParties ? supportsParties(role) : supportsKeys(role))) {
+		if (keys.isEmpty() || (keys.getFirst().isOrdered() ? supportsKeys(role) : supportsParties(role))) {
 			return stored;
 		}
 		LOGGER.warn(
-				"The commit of '{}' has deferred keys, which need ordering by key without lanes or adoption; all records from offset {} on run again",
+				"The commit of '{}' has deferred keys or tenants, which need ordering by key without lanes or adoption; all records from offset {} on run again",
 				partition, stored.watermark());
 		return stored.withoutDeferred();
 	}
 
 	/** Forgets a partition that is no longer read. */
 	public void close(TopicPartition partition) {
-		this.sources.remove(partition);
-		this.sides.remove(partition);
+		this.tables.remove(partition);
 	}
 
-	/** The deferred keys of a partition, or null if it can have none. */
-	public @Nullable DeferredKeys keysOf(TopicPartition partition) {
-		return this.sources.get(partition);
-	}
-
-	/** The deferred tenants and lanes of a partition, or null if it can have none. */
-	public @Nullable DeferredParties partiesOf(TopicPartition partition) {
-		return this.sides.get(partition);
-	}
-
-	/** Whichever of those two a partition has, or null. */
-	public @Nullable BacklogTable<?> tableOf(TopicPartition partition) {
-		DeferredKeys keys = keysOf(partition);
-		return (keys != null) ? keys : partiesOf(partition);
+	/** The table of a partition, or null if it can have no backlog in the log. */
+	public @Nullable BacklogTable tableOf(TopicPartition partition) {
+		return this.tables.get(partition);
 	}
 
 	/** Whether the strategy of any partition is a {@link BacklogTable}. */
 	public boolean mayHaveBacklogsInLog() {
-		return !this.sources.isEmpty() || !this.sides.isEmpty();
+		return !this.tables.isEmpty();
 	}
 
 	/**

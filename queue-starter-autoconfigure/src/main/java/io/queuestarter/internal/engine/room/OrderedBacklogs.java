@@ -12,11 +12,13 @@ import java.util.function.BooleanSupplier;
 
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 import io.queuestarter.internal.engine.admission.Lane;
+import io.queuestarter.internal.engine.deferred.BacklogTable;
 import io.queuestarter.internal.engine.deferred.BacklogWatch;
 import io.queuestarter.internal.engine.deferred.BacklogWatch.Backlog;
-import io.queuestarter.internal.engine.deferred.DeferredKeys;
 import io.queuestarter.internal.engine.deferred.KeyDeferrer;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
@@ -26,19 +28,25 @@ import io.queuestarter.internal.engine.waiting.Refetcher;
 
 /**
  * Keeps the backlog of a key or tenant from stopping the others in an ordered queue,
- * whose records cannot move to the side topic. If the window or the memory is full, their
- * keys are deferred. What cannot be deferred is dropped from a memory that is full: the
- * backlogs of further keys and of tenants, and the first records of failing keys.
- * <em>Consumer thread only.</em>
+ * whose records cannot move to the side topic. If the window or the memory is full, held
+ * tenants are deferred, and then keys. What cannot be deferred is dropped from a memory
+ * that is full: the backlogs of further keys and of tenants, and the first records of
+ * failing keys. <em>Consumer thread only.</em>
  */
 final class OrderedBacklogs {
 
-	/** The deferred keys of each source partition. */
-	private final Map<TopicPartition, DeferredKeys> tables;
+	private static final Logger LOGGER = LoggerFactory.getLogger(OrderedBacklogs.class);
+
+	/** The table of each partition that has one. */
+	private final Map<TopicPartition, BacklogTable> tables;
 
 	private final List<Lane> lanes;
 
 	private final BooleanSupplier mayReread;
+
+	private final BooleanSupplier mayDeferParties;
+
+	private final RefetchSelector selector;
 
 	private final BacklogWatch keys;
 
@@ -56,8 +64,10 @@ final class OrderedBacklogs {
 	 * @param isByKey whether the order is by key, and not by partition
 	 * @param mayReread whether a record is certainly the same when it is read again
 	 */
-	OrderedBacklogs(Map<TopicPartition, DeferredKeys> tables, List<Lane> lanes, boolean isByKey, Refetcher refetcher,
-			BooleanSupplier mayReread) {
+	OrderedBacklogs(Map<TopicPartition, BacklogTable> tables, List<Lane> lanes, boolean isByKey, Refetcher refetcher,
+			RefetchSelector selector, BooleanSupplier mayReread, BooleanSupplier mayDeferParties) {
+		this.selector = selector;
+		this.mayDeferParties = mayDeferParties;
 		this.tables = tables;
 		this.lanes = lanes;
 		this.mayReread = mayReread;
@@ -96,13 +106,36 @@ final class OrderedBacklogs {
 		for (PartitionRange range : active) {
 			boolean isShortOfMemory = blocked.containsKey(range.memory().bytes())
 					|| blocked.containsKey(range.memory().queueBytes());
-			DeferredKeys table = this.tables.get(range.partition());
-			if (table != null) {
+			BacklogTable table = this.tables.get(range.partition());
+			if (table != null && range.role().allowsSkipping()) {
+				deferParties(range, table, isShortOfMemory);
 				KeyDeferrer.deferIfFull(range, table, isShortOfMemory, () -> this.keys.backlogsOf(range, nowNanos),
 						this.mayReread, () -> this.hasTenants || this.lanes.get(0).dispatcher().waiting() == 0);
 			}
 		}
 		blocked.forEach((budget, sharing) -> drop(sharing, budget.limit(), nowNanos));
+	}
+
+	/** In an outage of everything, reading on would only find more of the same. */
+	private void deferParties(PartitionRange range, BacklogTable table, boolean isShortOfMemory) {
+		if (range.suspects().isSearching() || !table.mayDefer()) {
+			return;
+		}
+		int before = table.parties().all().size();
+		boolean mayDefer = this.mayDeferParties.getAsBoolean() && !this.lanes.getFirst().isPaused();
+		if (table.parties()
+			.deferWhile(
+					() -> mayDefer && (isShortOfMemory || range.window().isFull() || range.window().isNearlyFull()))) {
+			LOGGER.info(
+					"Deferred {} held tenant(s) or circuit key(s) of '{}', so that the others continue; their records wait in the topic",
+					table.parties().all().size() - before, range.partition());
+		}
+		if (mayDefer && !table.parties().isEmpty()) {
+			KeyDeferrer.deferWithinParties(table);
+		}
+		if (range.memory().queueBytes().overflowsReserve()) {
+			this.selector.dropStalled(table.parties().stalled());
+		}
 	}
 
 	private boolean hasBlocked(ByteBudget budget) {
@@ -130,9 +163,9 @@ final class OrderedBacklogs {
 	}
 
 	private void note(PartitionRange range, @Nullable DeferralObstacle obstacle) {
-		DeferredKeys table = this.tables.get(range.partition());
+		BacklogTable table = this.tables.get(range.partition());
 		if (table != null) {
-			table.obstacles().setCurrent(obstacle);
+			table.keys().obstacles().setCurrent(obstacle);
 		}
 	}
 

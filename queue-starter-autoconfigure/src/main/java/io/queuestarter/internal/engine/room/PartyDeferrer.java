@@ -6,6 +6,7 @@ import java.util.function.BooleanSupplier;
 
 import org.apache.kafka.common.TopicPartition;
 
+import io.queuestarter.internal.engine.deferred.BacklogTable;
 import io.queuestarter.internal.engine.deferred.DeferredParties;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
@@ -16,16 +17,16 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRange;
  * backlogs, and moves the retries that hold these up. Records are dropped only if no
  * further party can be deferred. <em>Consumer thread only.</em>
  *
- * @param tables the deferred parties of each side partition
+ * @param tables the table of each side partition
  * @param mayDefer whether a record's headers tell what it waits for, and are certainly
  * the same when it is read again
  */
-record PartyDeferrer(Map<TopicPartition, DeferredParties> tables, SidePartition side,
+record PartyDeferrer(Map<TopicPartition, BacklogTable> tables, SidePartition side,
 		BooleanSupplier mayDefer) implements BacklogStrategy {
 
 	@Override
 	public boolean makeRoom(PartitionRange range, long nowNanos) {
-		DeferredParties parties = Objects.requireNonNull(this.tables.get(range.partition()));
+		DeferredParties parties = Objects.requireNonNull(this.tables.get(range.partition())).parties();
 		boolean isMoving = false;
 		// The copy of a suspect would not be a suspect.
 		if (!range.suspects().exist()) {

@@ -5,7 +5,7 @@ import java.util.Objects;
 
 import org.apache.kafka.common.TopicPartition;
 
-import io.queuestarter.internal.engine.deferred.DeferredKeys;
+import io.queuestarter.internal.engine.deferred.BacklogTable;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
@@ -21,7 +21,7 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRange;
  * log
  */
 record StayInLog(Blockers blockers, RefetchSelector selector, boolean hasLanes,
-		Map<TopicPartition, DeferredKeys> sources) implements BacklogStrategy {
+		Map<TopicPartition, BacklogTable> sources) implements BacklogStrategy {
 
 	@Override
 	public boolean makeRoom(PartitionRange range, long nowNanos) {

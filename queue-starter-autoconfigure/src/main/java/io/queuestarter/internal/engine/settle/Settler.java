@@ -340,4 +340,8 @@ public final class Settler implements AttemptResultListener {
 		return this.outcomes.acknowledgedCount();
 	}
 
+	public Outcomes outcomes() {
+		return this.outcomes;
+	}
+
 }

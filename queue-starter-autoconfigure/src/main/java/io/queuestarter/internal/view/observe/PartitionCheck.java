@@ -110,7 +110,8 @@ final class PartitionCheck {
 					"watermark does not move; " + cause(view) + consequence(view, isOrdered)));
 		}
 		DeferralObstacle refusal = view.deferred().refusal();
-		boolean isOfParties = refusal == DeferralObstacle.TOO_MANY_PARTIES;
+		boolean isOfParties = refusal == DeferralObstacle.TOO_MANY_PARTIES
+				|| refusal == DeferralObstacle.TOO_MANY_HELD_KEYS || refusal == DeferralObstacle.SHARED_KEYS;
 		if (refusal != null && view.paused() && (!isOfParties || view.end() > view.next())) {
 			findings.add(finding(Kind.KEYS_BLOCKING, view, view.watermark(), view.unmovedSince(),
 					(isOfParties ? "slow or held tenants stop the backlogs behind them"
@@ -132,7 +133,11 @@ final class PartitionCheck {
 			case TOO_MANY_KEYS ->
 				"there are more than the 64 that a partition can defer, or than a lowered offset.metadata.max.bytes has room for. The partition continues as they finish, or after the action dead-letter-failing-keys or skip-failing-keys. If they share a provider, give it its own queue and group";
 			case TOO_MANY_PARTIES ->
-				"there are more than the about 100 that a side partition can defer. It continues as they finish. Raise their rates, or end backlogs with the action dead-letter-tenant or skip-tenant. To prevent it, let each tenant's records go to one of many partitions";
+				"there are more than the about 100 that a partition can defer. It continues as they finish. Raise their rates, or end backlogs with the action dead-letter-tenant or skip-tenant. To prevent it, let each tenant's records go to one of many partitions";
+			case TOO_MANY_HELD_KEYS ->
+				"they have more keys than a quarter of the heap can remember, at 40 bytes each. The partition continues as they finish. Let them run, end backlogs with the action dead-letter-tenant or skip-tenant, or enlarge the heap";
+			case SHARED_KEYS ->
+				"other tenants have records with the same keys, which must wait for theirs. Let them run, or end backlogs with the action dead-letter-tenant or skip-tenant. To prevent it, include the tenant in the key";
 			case FINISHED_OUT_OF_TURN ->
 				"a later record of one was skipped or dead-lettered before its turn. Deferring the key would run that record. Finish, skip or dead-letter the earlier records of the key";
 			case FAILED_RECORDS ->

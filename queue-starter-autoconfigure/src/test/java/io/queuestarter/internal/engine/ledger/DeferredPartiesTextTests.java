@@ -24,11 +24,12 @@ class DeferredPartiesTextTests {
 		LongStream.range(0, 40).forEach((number) -> dense.add(5_001 + 2 * number, 5_001 + 2 * number));
 		AckedSet set = progress(List.of(
 				new DeferredKey(-7, WATERMARK, 50_000,
-						new DeferredKey.Party(List.of("kunde-ä"), OffsetRanges.EMPTY.missing(1_010, 1_900), 4_000)),
+						new DeferredKey.Party(List.of("kunde-ä"), OffsetRanges.EMPTY.missing(1_010, 1_900), 4_000,
+								false)),
 				new DeferredKey(8, 5_000, 3,
-						new DeferredKey.Party(List.of("lane", "tenant"), dense.build(), Long.MAX_VALUE)),
+						new DeferredKey.Party(List.of("lane", "tenant"), dense.build(), Long.MAX_VALUE, false)),
 				new DeferredKey(9, 6_000, 0,
-						new DeferredKey.Party(List.of("lane", "tenant"), OffsetRanges.EMPTY, Long.MAX_VALUE))));
+						new DeferredKey.Party(List.of("lane", "tenant"), OffsetRanges.EMPTY, Long.MAX_VALUE, false))));
 		String text = "qs7bcKvgtpiBepiBegP_________-QDQhgMLAQhrdW5kZS3DpLgXCvoGAAAAAAAAAAigHwNVAgRsYW5lBnRlbmFudAFVVVVVVVVVVVVVAAAAAAAAAAmIJwAA";
 
 		assertThat(encode(set, AckedSetCodec.MAX_LENGTH).text()).isEqualTo(text);
@@ -61,6 +62,21 @@ class DeferredPartiesTextTests {
 		assertThat(truncated).isBetween(50, 180);
 	}
 
+	@Test
+	void storedTextOfAnOrderedSourceKeepsItsMeaning() {
+		AckedSet set = progress(List.of(new DeferredKey(DeferredKey.NO_KEY, 1_500, 7),
+				new DeferredKey(-7, WATERMARK, 50_000,
+						new DeferredKey.Party(List.of("tenant"), OffsetRanges.EMPTY.missing(1_010, 1_900),
+								Long.MAX_VALUE, true)),
+				new DeferredKey(8, 5_000, 3), new DeferredKey(9, 6_000, 0,
+						new DeferredKey.Party(List.of("tenant"), OffsetRanges.EMPTY, 7_000, true))));
+		String text = "qs8b8SukKpiBepiBegSAAAAAAAAAAPQDBwD_________-QDQhgMBCQEGdGVuYW50CvoGAAAAAAAAAAigHwMAAAAAAAAAAAmIJwABAvAu";
+
+		assertThat(encode(set, AckedSetCodec.MAX_LENGTH).text()).isEqualTo(text);
+		assertThat(AckedSetCodec.decode(WATERMARK, text)).contains(set);
+		assertThat(AckedSetCodec.decode(WATERMARK, text.replace("qs8", "qs7"))).isEmpty();
+	}
+
 	private static DeferredKey draw(int digest, SplittableRandom random) {
 		long from = (digest == 0) ? WATERMARK : WATERMARK + random.nextInt(100_000);
 		OffsetRanges.Builder finished = new OffsetRanges.Builder();
@@ -73,7 +89,7 @@ class DeferredPartiesTextTests {
 		}
 		return new DeferredKey(digest, from, random.nextInt(1_000_000),
 				new DeferredKey.Party(List.of("tenant" + random.nextInt(2)), finished.build(),
-						random.nextBoolean() ? FRONT : Long.MAX_VALUE));
+						random.nextBoolean() ? FRONT : Long.MAX_VALUE, false));
 	}
 
 	private static AckedSet progress(List<DeferredKey> parties) {

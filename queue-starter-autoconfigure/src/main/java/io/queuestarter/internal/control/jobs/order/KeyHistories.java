@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.browse.scan.LetterSource;
 import io.queuestarter.internal.control.jobs.order.KeyedLetter.Key;
+import io.queuestarter.internal.engine.deferred.PartyRule;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.delivery.headers.Provenance;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
@@ -55,6 +57,9 @@ final class KeyHistories {
 	/** The runs that have a copy in the side topic. */
 	private final Set<Run> copied = new HashSet<>();
 
+	/** The rules by which tenants are deferred, or were by a former owner. */
+	private final Map<List<String>, PartyRule> rules = new HashMap<>();
+
 	private final List<Seen> open = new ArrayList<>();
 
 	/** The first unfinished offset of each key, in {@code open} and beyond. */
@@ -75,6 +80,9 @@ final class KeyHistories {
 		this.queue = queue;
 		this.letters = LetterSource.of(queue);
 		this.countsAnyRecord = countsAnyRecord;
+		if (!queue.lanes().partyHeaders().isEmpty()) {
+			this.rules.computeIfAbsent(queue.lanes().partyHeaders(), PartyRule::new);
+		}
 	}
 
 	/** Reads the progress that the queue's group has committed. Waits for the broker. */
@@ -91,11 +99,16 @@ final class KeyHistories {
 	static boolean isSettled(@Nullable Progress progress, long offset) {
 		// The record may belong to a tenant that an owner without ordering has deferred.
 		return progress != null && (offset < progress.watermark() || (progress.above().settled().contains(offset)
-				&& progress.above().deferred().stream().noneMatch((key) -> key.party() != null && key.covers(offset))));
+				&& progress.above().deferred().stream().noneMatch((key) -> !key.isOrdered() && key.covers(offset))));
 	}
 
 	void setProgress(Map<TopicPartition, Progress> progress) {
 		this.progress = progress;
+		progress.values()
+			.stream()
+			.flatMap((each) -> each.above().deferred().stream())
+			.flatMap((entry) -> Stream.ofNullable(entry.party()))
+			.forEach((party) -> this.rules.computeIfAbsent(party.headers(), PartyRule::new));
 	}
 
 	/** Describes a letter or another copy, or returns null if it has no key. */
@@ -143,7 +156,7 @@ final class KeyHistories {
 			if (this.copied.size() < MAX_RUNS) {
 				this.copied.add(run);
 			}
-			add(new Seen(keyed, run, copy.partition(), copy.offset(), copy.record().timestamp(), true, false, 0));
+			add(new Seen(keyed, run, copy.partition(), copy.offset(), copy.record().timestamp(), true, List.of(), 0));
 		}
 	}
 
@@ -160,10 +173,20 @@ final class KeyHistories {
 		else {
 			add(new Seen(keyed, Run.of(Origin.at(record), Provenance.of(record, false).merges()),
 					Origin.at(record).topicPartition(), record.offset(), record.timestamp(), false,
-					!Schedule.hasHeader(record),
+					backlogsOf(record, keyed),
 					this.queue.settings().followsSchedules() ? Schedule.dueMillis(record, this.queue.time()) : 0));
 		}
 		return keyed;
+	}
+
+	/** The digests of the backlogs that could cover a record of the source. */
+	private List<Long> backlogsOf(ConsumerRecord<byte[], byte[]> record, KeyedLetter keyed) {
+		if (Schedule.hasHeader(record)) {
+			return List.of();
+		}
+		return Stream
+			.concat(Stream.of(keyed.digest()), this.rules.values().stream().map((rule) -> rule.digestOf(record)))
+			.toList();
 	}
 
 	private void add(Seen seen) {
@@ -185,7 +208,7 @@ final class KeyHistories {
 		}
 		Progress known = this.progress.get(seen.partition());
 		if (known == null || !isSettled(known, seen.offset())
-				|| (seen.isUnscheduled() && known.above().covers(seen.record().digest(), seen.offset()))) {
+				|| seen.backlogs().stream().anyMatch((digest) -> known.above().covers(digest, seen.offset()))) {
 			return false;
 		}
 		// A record that is not due is settled as soon as it is in the schedule topic.
@@ -256,7 +279,7 @@ final class KeyHistories {
 
 	/** A run that was read at an offset of a source or side partition. */
 	private record Seen(KeyedLetter record, Run run, TopicPartition partition, long offset, long timestamp,
-			boolean isCopy, boolean isUnscheduled, long dueMillis) {
+			boolean isCopy, List<Long> backlogs, long dueMillis) {
 
 		Place place() {
 			return new Place(this.record.key(), this.partition);

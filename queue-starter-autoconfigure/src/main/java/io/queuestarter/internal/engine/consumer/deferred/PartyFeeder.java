@@ -3,6 +3,7 @@ package io.queuestarter.internal.engine.consumer.deferred;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
 import io.queuestarter.internal.engine.consumer.intake.RangeReader;
+import io.queuestarter.internal.engine.deferred.BacklogTable;
 import io.queuestarter.internal.engine.deferred.DeferredParties;
 import io.queuestarter.internal.engine.step.PollStep;
 
@@ -27,8 +28,9 @@ public final class PartyFeeder implements PollStep {
 			return;
 		}
 		for (RangeReader reader : this.intake.flowControl().busy()) {
-			DeferredParties parties = this.intake.strategies().partiesOf(reader.id());
-			if (parties != null && !parties.isEmpty()) {
+			BacklogTable table = this.intake.strategies().tableOf(reader.id());
+			if (table != null && !table.parties().isEmpty()) {
+				DeferredParties parties = table.parties();
 				OwnedPartition partition = this.intake.requirePartition(reader.id());
 				parties.dispatch(() -> this.intake.admitsAgain(partition),
 						(record, take) -> this.intake.admitAgain(partition, record, take), nowNanos);

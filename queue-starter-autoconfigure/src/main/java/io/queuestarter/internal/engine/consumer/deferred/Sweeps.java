@@ -30,6 +30,11 @@ public final class Sweeps implements RereadClient {
 
 	private boolean hasParties;
 
+	/**
+	 * Whether a partition waits for its {@link BacklogTable#inherited() inherited keys}.
+	 */
+	private boolean readsKeys;
+
 	public Sweeps(Intake intake) {
 		this.intake = intake;
 	}
@@ -54,6 +59,7 @@ public final class Sweeps implements RereadClient {
 		if (ranges.isEmpty()) {
 			return List.of();
 		}
+		this.readsKeys = false;
 		divideMemory(ranges);
 		return ranges.stream().map(PartitionRange::partition).toList();
 	}
@@ -65,9 +71,10 @@ public final class Sweeps implements RereadClient {
 	private void divideMemory(List<PartitionRange> ranges) {
 		int count = ranges.stream().mapToInt((range) -> range.backlogs().size()).sum();
 		for (PartitionRange range : ranges) {
-			BacklogTable<?> table = this.intake.strategies().tableOf(range.partition());
+			BacklogTable table = this.intake.strategies().tableOf(range.partition());
 			if (table != null) {
-				this.hasParties = !table.defersKeys();
+				this.hasParties = !table.parties().isEmpty();
+				this.readsKeys |= !table.inherited().areKnown();
 				table.setBytes(Math.min(this.intake.bytesToReadAgain() / count * table.size(),
 						range.memory().bytes().limit() / 4));
 			}
@@ -77,18 +84,28 @@ public final class Sweeps implements RereadClient {
 	@Override
 	public @Nullable Pass nextPass(TopicPartition id) {
 		OwnedPartition partition = this.intake.partition(id);
-		BacklogTable<?> table = this.intake.strategies().tableOf(id);
-		return (partition != null && this.intake.admitsAgain(partition) && table != null) ? nextSweep(partition, table)
-				: null;
+		BacklogTable table = this.intake.strategies().tableOf(id);
+		if (partition == null || table == null) {
+			return null;
+		}
+		if (table.inherited().position() != Pass.OVER) {
+			return table.inherited();
+		}
+		return this.intake.admitsAgain(partition) ? nextSweep(partition, table) : null;
 	}
 
-	private <B extends BacklogInLog> @Nullable Pass nextSweep(OwnedPartition partition, BacklogTable<B> table) {
-		DeferredParties parties = this.intake.strategies().partiesOf(partition.id());
-		if (parties != null && parties.nextRequest() instanceof DeferredParties.Request request) {
+	@Override
+	public boolean needsLargeFetches() {
+		return this.readsKeys;
+	}
+
+	private @Nullable Pass nextSweep(OwnedPartition partition, BacklogTable table) {
+		DeferredParties parties = table.parties();
+		if (parties.nextRequest() instanceof DeferredParties.Request request) {
 			return new RequestedRecord(this.intake, partition, parties, request);
 		}
-		B chosen = table.nextToRead();
-		return (chosen != null) ? new Sweep<>(partition, table, chosen) : null;
+		BacklogInLog chosen = table.nextToRead();
+		return (chosen != null) ? new Sweep(partition, table, chosen) : null;
 	}
 
 	/**
@@ -97,7 +114,7 @@ public final class Sweeps implements RereadClient {
 	 * that has no room for a record keeps its cursor there, and so gets no later record
 	 * of this sweep.
 	 */
-	private final class Sweep<B extends BacklogInLog> implements Pass {
+	private final class Sweep implements Pass {
 
 		/**
 		 * A sweep begins up to this many offsets earlier, to serve other backlogs as
@@ -107,14 +124,14 @@ public final class Sweeps implements RereadClient {
 
 		private final OwnedPartition partition;
 
-		private final BacklogTable<B> table;
+		private final BacklogTable table;
 
-		private final B chosen;
+		private final BacklogInLog chosen;
 
 		/** All records before this offset have been offered. */
 		private long position;
 
-		Sweep(OwnedPartition partition, BacklogTable<B> table, B chosen) {
+		Sweep(OwnedPartition partition, BacklogTable table, BacklogInLog chosen) {
 			this.partition = partition;
 			this.table = table;
 			this.chosen = chosen;
@@ -141,28 +158,29 @@ public final class Sweeps implements RereadClient {
 			return isOver ? OVER : this.position;
 		}
 
-		private boolean wantsRecords(B backlog) {
+		private boolean wantsRecords(BacklogInLog backlog) {
 			return backlog.hasRecordsInLog() && this.table.hasRoom(backlog);
 		}
 
 		@Override
 		public void read(long from, Deque<ConsumerRecord<byte[], byte[]>> records, long end, long nowNanos) {
-			Set<B> served = new HashSet<>(this.table.all());
+			Set<BacklogInLog> served = new HashSet<>(this.table.all());
 			served.removeIf((backlog) -> backlog.cursor() < this.position);
 			// Later records are left to the partition's own reader.
 			long limit = Math.min(end, this.partition.reader().ledger().next());
 			while (!records.isEmpty() && records.element().offset() < limit && wantsRecords(this.chosen)
 					&& Sweeps.this.intake.admitsAgain(this.partition)) {
-				offer(records.remove(), served, nowNanos);
+				ConsumerRecord<byte[], byte[]> record = records.remove();
+				this.table.covering(record).forEach((backlog) -> offer(record, backlog, served, nowNanos));
 			}
 			this.position = Math.max(this.position,
 					records.isEmpty() ? limit : Math.min(limit, records.element().offset()));
 			served.forEach((backlog) -> backlog.skipTo(this.position));
 		}
 
-		private void offer(ConsumerRecord<byte[], byte[]> record, Set<B> served, long nowNanos) {
-			B backlog = this.table.covering(record);
-			if (backlog == null || !served.contains(backlog)) {
+		private void offer(ConsumerRecord<byte[], byte[]> record, BacklogInLog backlog, Set<BacklogInLog> served,
+				long nowNanos) {
+			if (!served.contains(backlog)) {
 				return;
 			}
 			if (this.table.hasRoom(backlog)) {

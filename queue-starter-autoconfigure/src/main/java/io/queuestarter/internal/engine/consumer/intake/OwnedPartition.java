@@ -155,7 +155,7 @@ public final class OwnedPartition {
 
 	/** Whether the content of an unsettled record may be only in the log. */
 	public boolean hasDropped() {
-		AtomicBoolean found = new AtomicBoolean(!this.ranges.backlogs().isEmpty());
+		AtomicBoolean found = new AtomicBoolean(this.ranges.backlogs().needsLog());
 		this.ranges.forEachOutstanding((delivery) -> found.compareAndSet(false, delivery.polled().isDropped()));
 		return found.get();
 	}

@@ -162,9 +162,9 @@ public final class RangeReader {
 		return this.pending;
 	}
 
-	/** Whether the next record has to wait for memory or for room in the window. */
+	/** Whether the next record has to wait for memory, the window or the backlogs. */
 	public boolean lacksRoom() {
-		return this.range.window().isFull() || isOverBytes();
+		return this.range.window().isFull() || isOverBytes() || !this.range.backlogs().admitsRecords();
 	}
 
 	/** Whether the next record has to wait for memory. */

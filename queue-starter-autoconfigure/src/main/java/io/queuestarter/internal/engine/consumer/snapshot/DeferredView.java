@@ -8,8 +8,7 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 
 /**
  * A snapshot of the backlogs that have left the window of one partition: those of
- * deferred keys in an ordered source, or of deferred tenants and lanes in a side
- * partition.
+ * deferred keys, tenants and lanes.
  *
  * @param keys number of deferred keys; tenants and lanes do not count
  * @param recordsInLog roughly the number of the backlogs' records that were read once,
@@ -25,7 +24,7 @@ public record DeferredView(int keys, long recordsInLog, long from, @Nullable Def
 	static DeferredView of(PartitionRange range) {
 		BacklogStrategy backlogs = range.backlogs();
 		return (backlogs.isEmpty() && backlogs.refusal() == null) ? NONE
-				: new DeferredView(backlogs.defersKeys() ? backlogs.size() : 0,
+				: new DeferredView(backlogs.deferredKeys(),
 						backlogs.all().stream().mapToLong(BacklogStrategy.Backlog::shownInLog).sum(), backlogs.from(),
 						backlogs.refusal());
 	}

@@ -89,8 +89,8 @@ public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Dur
 						? () -> attempt.cancellation().stack().stream().map(StackTraceElement::toString).toList()
 						: List::of,
 				delivery.failures().lastMessage(), isFollower(delivery),
-				delivery.isInBacklog() && delivery.range().backlogs().defersKeys(), waitsWithTenant(delivery),
-				isInHealthyCall(delivery, record));
+				delivery.isInBacklog() && delivery.range().backlogs().partyOf(delivery) == null,
+				waitsWithTenant(delivery), isInHealthyCall(delivery, record));
 	}
 
 	/**

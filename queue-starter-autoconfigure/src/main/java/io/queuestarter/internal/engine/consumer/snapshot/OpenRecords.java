@@ -147,9 +147,8 @@ public final class OpenRecords {
 
 	/** Whether records of a key up to an offset may wait in the log. */
 	public boolean hasBacklog(Object orderKey, long lastOffset) {
-		BacklogStrategy.Backlog backlog = (backlogsFrom() <= lastOffset)
-				? backlogOf(DeliveryOrder.digestOfKey(orderKey)) : null;
-		return backlog != null && backlog.from() <= lastOffset;
+		return backlogsFrom() <= lastOffset
+				&& this.ranges.backlogs().mayHoldKey(DeliveryOrder.digestOfKey(orderKey), lastOffset);
 	}
 
 	/**
@@ -180,6 +179,11 @@ public final class OpenRecords {
 	/** The backlogs that have left the window. */
 	public List<? extends BacklogStrategy.Backlog> backlogs() {
 		return this.ranges.backlogs().all();
+	}
+
+	/** The backlog of a tenant or lane that may have a record, or null. */
+	public BacklogStrategy.@Nullable Backlog partyOf(ConsumerRecord<byte[], byte[]> record) {
+		return this.ranges.backlogs().partyOf(record);
 	}
 
 	/** The backlog of a key if that has left the window, or null. */

@@ -5,13 +5,13 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.internal.engine.ledger.Digests;
 
 /**
  * What happens to a backlog in one partition: it moves aside to another topic, or it
@@ -31,6 +31,11 @@ public interface BacklogStrategy {
 
 	// Intake
 
+	/** Whether it can take further polled records now. */
+	default boolean admitsRecords() {
+		return true;
+	}
+
 	/**
 	 * Takes the next polled record of a range.
 	 * @param contexts reads the context of a record
@@ -46,7 +51,7 @@ public interface BacklogStrategy {
 	}
 
 	/**
-	 * Holds a scheduled or merged record if it would overtake a backlog. Thread-safe.
+	 * Holds a record if it would overtake a backlog. Thread-safe.
 	 * @param delivery a queued record that has not entered the dispatcher
 	 * @param enter runs if it is not held
 	 * @return whether it is held
@@ -58,6 +63,13 @@ public interface BacklogStrategy {
 
 	/** Ends all waits, because the partition is no longer read. */
 	default void close() {
+	}
+
+	/**
+	 * Whether the unsettled records in memory are not enough to restart the partition.
+	 */
+	default boolean needsLog() {
+		return false;
 	}
 
 	// Making room
@@ -98,8 +110,8 @@ public interface BacklogStrategy {
 	}
 
 	/** Adds the backlogs to the progress of the ledger. */
-	default Progress addTo(Progress ofLedger) {
-		return ofLedger;
+	default Progress addTo(Supplier<Progress> ofLedger) {
+		return ofLedger.get();
 	}
 
 	/** Number of backlogs. Thread-safe. */
@@ -119,11 +131,9 @@ public interface BacklogStrategy {
 
 	// The records of the backlogs
 
-	/**
-	 * Whether its backlogs are those of keys, whose records run in order. Thread-safe.
-	 */
-	default boolean defersKeys() {
-		return false;
+	/** Number of the backlogs that are those of keys. Thread-safe. */
+	default int deferredKeys() {
+		return 0;
 	}
 
 	/** Why backlogs that stop the partition stay in its window, or null. */
@@ -155,22 +165,36 @@ public interface BacklogStrategy {
 	 * Thread-safe.
 	 */
 	default boolean hasTurn(long offset) {
-		return all().stream().anyMatch((backlog) -> backlog.from() == offset);
+		return false;
 	}
 
 	/**
 	 * Whether a backlog may have an unfinished record at an offset that could start now.
 	 */
 	default boolean mayHold(long offset) {
-		return hasTurn(offset);
+		return false;
+	}
+
+	/** Whether a record that was read may be unfinished in a backlog. Thread-safe. */
+	default boolean mayHold(ConsumerRecord<byte[], byte[]> record) {
+		return false;
+	}
+
+	/** Whether records of a key up to an offset may wait in the log. Thread-safe. */
+	default boolean mayHoldKey(long digest, long lastOffset) {
+		return false;
+	}
+
+	/** The backlog of a tenant or lane that may have a record, or null. Thread-safe. */
+	default @Nullable Backlog partyOf(ConsumerRecord<byte[], byte[]> record) {
+		return null;
 	}
 
 	/**
-	 * Whether a record that was read may be unfinished in a backlog. Thread-safe.
+	 * The backlog whose earlier record of its key a record awaits, or null. Thread-safe.
 	 */
-	default boolean mayHold(ConsumerRecord<byte[], byte[]> record) {
-		Backlog backlog = (from() <= record.offset()) ? find(Digests.ofKey(record.key())) : null;
-		return backlog != null && backlog.from() <= record.offset();
+	default @Nullable Backlog awaitedBy(Delivery delivery) {
+		return null;
 	}
 
 	/**

@@ -6,8 +6,16 @@ public enum DeferralObstacle {
 	/** The commit has no room for all keys that are failing or busy. */
 	TOO_MANY_KEYS,
 
-	/** The commit of a side partition has no room for all tenants and lanes that wait. */
+	/** The commit has no room for all tenants and lanes that wait. */
 	TOO_MANY_PARTIES,
+
+	/** The heap has no room to remember further keys of deferred tenants. */
+	TOO_MANY_HELD_KEYS,
+
+	/**
+	 * The records in the window wait for earlier ones of their keys in a deferred tenant.
+	 */
+	SHARED_KEYS,
 
 	/** A later record of the key has finished before its turn, and would run again. */
 	FINISHED_OUT_OF_TURN,

@@ -342,7 +342,7 @@ public final class PartitionRanges implements RecordHolder {
 	 */
 	Progress ledgerProgress() {
 		if (!isSplit()) {
-			return this.backlogs.addTo(last().progress());
+			return this.backlogs.addTo(last()::progress);
 		}
 		long reach = last().ledger().knownEnd();
 		List<OffsetRanges> unsettled = this.all.stream()

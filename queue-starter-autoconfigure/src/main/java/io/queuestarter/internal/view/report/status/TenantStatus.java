@@ -32,10 +32,13 @@ import io.queuestarter.internal.engine.queue.Queue;
  * @param errorAge time since then
  * @param stops an ordered partition that is not read, because the tenant's held records
  * fill it; or {@code null}
+ * @param sharesKeys whether the records of other tenants fill that partition instead, and
+ * wait for its records of their keys
  */
 public record TenantStatus(String id, String lane, TenantState state, long backlog, boolean isEstimate, int inFlight,
 		@Nullable Double perSecond, @Nullable Double rate, @Nullable Instant oldest, @Nullable String position,
-		@Nullable String error, @Nullable String errorPosition, @Nullable Duration errorAge, @Nullable String stops) {
+		@Nullable String error, @Nullable String errorPosition, @Nullable Duration errorAge, @Nullable String stops,
+		boolean sharesKeys) {
 
 	/** Tenants in trouble come first, and among equals the largest backlog. */
 	public static final Comparator<TenantStatus> WORST_FIRST = Comparator
@@ -54,7 +57,7 @@ public record TenantStatus(String id, String lane, TenantState state, long backl
 	/** A tenant without records, or of which nothing is known. */
 	public static TenantStatus empty(String id, String lane, TenantState state, @Nullable Double rate) {
 		return new TenantStatus(id, lane, state, 0, false, 0, (state != TenantState.UNKNOWN) ? 0.0 : null, rate, null,
-				null, null, null, null, null);
+				null, null, null, null, null, false);
 	}
 
 	/**
@@ -80,7 +83,8 @@ public record TenantStatus(String id, String lane, TenantState state, long backl
 				this.backlog + other.backlog, this.isEstimate || other.isEstimate, this.inFlight + other.inFlight,
 				(this.perSecond != null && other.perSecond != null) ? this.perSecond + other.perSecond : null,
 				(this.rate != null) ? this.rate : other.rate, older.oldest, older.position, failed.error,
-				failed.errorPosition, failed.errorAge, (this.stops != null) ? this.stops : other.stops);
+				failed.errorPosition, failed.errorAge, (this.stops != null) ? this.stops : other.stops,
+				(this.stops != null) ? this.sharesKeys : other.sharesKeys);
 	}
 
 }

@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
@@ -20,6 +21,7 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
+import io.queuestarter.internal.engine.delivery.range.DeferralObstacle;
 import io.queuestarter.internal.engine.dispatch.ShareLoad;
 import io.queuestarter.internal.engine.outage.Circuit;
 import io.queuestarter.internal.engine.pace.TenantHold;
@@ -88,7 +90,12 @@ public final class TenantStatuses {
 					return;
 				}
 				tally.add(delivery);
-				inWindow.merge(tally, delivery.isInBacklog() ? 0 : 1, Integer::sum);
+				// A record that waits for another tenant's record of its key counts for
+				// that.
+				BacklogStrategy.Backlog awaited = delivery.range().backlogs().awaitedBy(delivery);
+				Delivery cause = (awaited != null) ? awaited.first() : null;
+				inWindow.merge(Objects.requireNonNullElse((cause != null) ? tallyOf(cause) : null, tally),
+						delivery.isInBacklog() ? 0 : 1, Integer::sum);
 			});
 			inLog = records.backlogs().stream().mapToLong(this::add).sum();
 		}
@@ -129,7 +136,9 @@ public final class TenantStatuses {
 			.stream()
 			.mapToInt(Integer::intValue)
 			.sum()) {
-			Collections.max(held, Map.Entry.comparingByValue()).getKey().stops = view.partition().toString();
+			Tally largest = Collections.max(held, Map.Entry.comparingByValue()).getKey();
+			largest.stops = view.partition().toString();
+			largest.sharesKeys = view.deferred().refusal() == DeferralObstacle.SHARED_KEYS;
 		}
 	}
 
@@ -221,6 +230,8 @@ public final class TenantStatuses {
 
 		private @Nullable String stops;
 
+		private boolean sharesKeys;
+
 		Tally(LaneTallies lane, String name) {
 			this.lane = lane;
 			this.name = name;
@@ -259,8 +270,8 @@ public final class TenantStatuses {
 					(first != null && first.polled().sourceTimestamp() >= 0)
 							? Instant.ofEpochMilli(first.polled().sourceTimestamp()) : null,
 					(first != null) ? first.range().partition() + "@" + first.offset() : null,
-					(last != null) ? last.error() : null, (last != null) ? last.position() : null, errorAge,
-					this.stops);
+					(last != null) ? last.error() : null, (last != null) ? last.position() : null, errorAge, this.stops,
+					this.sharesKeys);
 		}
 
 		private TenantState state(@Nullable TenantHold hold, int inFlight, boolean isFailing) {

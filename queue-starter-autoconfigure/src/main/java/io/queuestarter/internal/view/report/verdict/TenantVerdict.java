@@ -45,9 +45,9 @@ public record TenantVerdict(GroupTenants tenants, Function<TenantStatus, @Nullab
 	private String stops(TenantStatus tenant) {
 		String name = quoted(tenant);
 		return tenant.stops() + " has stopped for all tenants, because "
-				+ ((name != null) ? "tenant " + name : "a tenant")
-				+ " is held, and has more keys than can be deferred. Let it run, or use the action "
-				+ "dead-letter-tenant or skip-tenant.";
+				+ ((name != null) ? "tenant " + name : "a tenant") + " is held, and "
+				+ (tenant.sharesKeys() ? "other tenants share its keys" : "cannot be deferred")
+				+ ". Let it run, or use the action dead-letter-tenant or skip-tenant.";
 	}
 
 	private Optional<String> paused(TenantState state, String cause) {

@@ -10,8 +10,8 @@ import io.queuestarter.testkit.Effort;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * Whenever the owner of deferred keys fails, no record is lost, and the newest of each
- * key runs last.
+ * Whenever the owner of deferred keys and tenants fails, no record is lost, and the
+ * newest of each key runs last.
  */
 class DeferredKeysModelTests {
 
@@ -22,18 +22,28 @@ class DeferredKeysModelTests {
 	@ParameterizedTest
 	@EnumSource
 	void faultAfterEveryStep(PartitionModel.Fault fault) {
+		check(fault, false);
+	}
+
+	@ParameterizedTest
+	@EnumSource
+	void faultAfterEveryStepWithTenantsThatShareKeys(PartitionModel.Fault fault) {
+		check(fault, true);
+	}
+
+	private static void check(PartitionModel.Fault fault, boolean hasTenants) {
 		long first = Long.getLong("queue.seed", 0);
 		int deferrals = 0;
 		for (long seed = first; seed < first + SEEDS; seed++) {
 			for (int steps = 1; steps <= STEPS; steps++) {
-				deferrals += run(seed, steps, fault);
+				deferrals += run(seed, steps, fault, hasTenants);
 			}
 		}
 		assertThat(deferrals).isGreaterThan(STEPS * Math.min(24, SEEDS));
 	}
 
-	private static int run(long seed, int steps, PartitionModel.Fault fault) {
-		PartitionModel model = new PartitionModel(seed);
+	private static int run(long seed, int steps, PartitionModel.Fault fault, boolean hasTenants) {
+		PartitionModel model = new PartitionModel(seed, hasTenants);
 		try {
 			IntStream.range(0, steps).forEach((step) -> model.step());
 			model.inject(fault);

@@ -28,8 +28,10 @@ import io.queuestarter.internal.engine.consumer.intake.IntakeCounts;
 import io.queuestarter.internal.engine.consumer.intake.IntakeLimits;
 import io.queuestarter.internal.engine.consumer.intake.LaneSorter;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
+import io.queuestarter.internal.engine.deferred.BacklogTable;
 import io.queuestarter.internal.engine.deferred.DeferredParties;
 import io.queuestarter.internal.engine.deferred.Deferring;
+import io.queuestarter.internal.engine.deferred.KeyBudget;
 import io.queuestarter.internal.engine.deferred.PartyRule;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
@@ -121,7 +123,8 @@ class DeferredPartiesModelTests {
 				case 1, 2, 3 -> poll(1 + this.random.nextInt(40));
 				case 4, 5, 6 -> sweep(1 + this.random.nextInt(30));
 				case 7, 8 -> parties().ifPresent((parties) -> parties.deferWhile(() -> this.random.nextInt(4) > 0));
-				case 9 -> parties().ifPresent((parties) -> parties.setBytes(this.random.nextInt(4) * 5_000L));
+				case 9 -> Optional.ofNullable(this.intake.strategies().tableOf(ID))
+					.ifPresent((table) -> table.setBytes(this.random.nextInt(4) * 5_000L));
 				case 10, 11, 12 -> dispatch();
 				case 13, 14 -> this.commit = checkedCommit();
 				case 15 -> {
@@ -182,7 +185,7 @@ class DeferredPartiesModelTests {
 					(topic) -> TopicRole.side("trips"), new LaneSorter(dispatcher), new ByteBudget(10_000_000, () -> {
 					}), new IntakeCounts("test"), TimeSource.SYSTEM, () -> {
 					});
-			this.intake.setStrategies(new BacklogStrategies(Deferring.UNSUPPORTED, this.headers));
+			this.intake.setStrategies(new BacklogStrategies(Deferring.UNSUPPORTED, this.headers, KeyBudget.OF_HEAP));
 
 			Progress stored = new Progress(this.commit.offset(), decode(this.commit),
 					this.commit.leaderEpoch().orElse(-1));
@@ -292,7 +295,7 @@ class DeferredPartiesModelTests {
 
 		/** Empty for an owner that has no headers, and has inherited no party. */
 		private Optional<DeferredParties> parties() {
-			return Optional.ofNullable(this.intake.strategies().partiesOf(ID));
+			return Optional.ofNullable(this.intake.strategies().tableOf(ID)).map(BacklogTable::parties);
 		}
 
 	}

@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
@@ -25,14 +26,17 @@ import org.apache.kafka.common.record.TimestampType;
 
 import io.queuestarter.Ordering;
 import io.queuestarter.internal.base.clock.TimeSource;
+import io.queuestarter.internal.base.context.ContextRules;
 import io.queuestarter.internal.engine.consumer.host.PartitionMemory;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.IntakeCounts;
 import io.queuestarter.internal.engine.consumer.intake.IntakeLimits;
 import io.queuestarter.internal.engine.consumer.intake.LaneSorter;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
-import io.queuestarter.internal.engine.deferred.DeferredKeys;
+import io.queuestarter.internal.engine.deferred.BacklogTable;
 import io.queuestarter.internal.engine.deferred.Deferring;
+import io.queuestarter.internal.engine.deferred.KeyBudget;
+import io.queuestarter.internal.engine.deferred.PartyRule;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
@@ -48,14 +52,16 @@ import io.queuestarter.internal.engine.room.BacklogStrategies;
 
 /**
  * One partition, its log and its successive owners, with the real intake, ledger, codec
- * and dispatcher. A seed draws each step. Unlike the queue, it defers any key at any
- * time.
+ * and dispatcher. A seed draws each step. Unlike the queue, it defers any key or tenant
+ * at any time.
  */
 final class PartitionModel {
 
 	private static final TopicPartition ID = new TopicPartition("entries", 0);
 
 	private static final int KEYS = 4;
+
+	private static final int TENANTS = 3;
 
 	private static final int[] METADATA_LIMITS = { 67, 4_096, 1_024, 35, 4_096, 256, 100, 512 };
 
@@ -71,6 +77,14 @@ final class PartitionModel {
 	/** The length of the commit metadata. Below 100, not all keys fit. */
 	private final int metadataLimit;
 
+	/** Whether records have tenants, which share the keys and have further ones. */
+	private final boolean hasTenants;
+
+	/** With tenants, it often has room for few keys. */
+	private final long maxKeys;
+
+	private List<String> headers;
+
 	private OffsetAndMetadata commit = new OffsetAndMetadata(0);
 
 	private Owner owner;
@@ -83,7 +97,10 @@ final class PartitionModel {
 
 	int deferrals;
 
-	PartitionModel(long seed) {
+	PartitionModel(long seed, boolean hasTenants) {
+		this.hasTenants = hasTenants;
+		this.headers = hasTenants ? List.of("tenant") : List.of();
+		this.maxKeys = (hasTenants && seed % 3 == 0) ? 6 : 10_000;
 		this.random = new SplittableRandom(seed);
 		this.metadataLimit = METADATA_LIMITS[Math.floorMod(seed, METADATA_LIMITS.length)];
 		this.mayRepeat = this.metadataLimit < 256;
@@ -98,7 +115,7 @@ final class PartitionModel {
 			case 6, 7, 8 -> this.owner.sweep(1 + this.random.nextInt(12));
 			case 9, 10, 11 -> defer();
 			case 12 ->
-				this.owner.keys().setBytes(this.random.nextInt(4) * 400L * Math.max(1, this.owner.keys().size()));
+				this.owner.table().setBytes(this.random.nextInt(4) * 400L * Math.max(1, this.owner.table().size()));
 			case 13, 14, 15 -> commit();
 			case 16 -> {
 				if (this.random.nextInt(3) == 0) {
@@ -116,9 +133,16 @@ final class PartitionModel {
 			this.end += (this.random.nextInt(4) == 0) ? this.random.nextInt(40) : 0;
 			int number = this.random.nextInt(KEYS + 1);
 			String key = (number < KEYS) ? "key-" + number : null;
+			RecordHeaders names = new RecordHeaders();
+			if (this.hasTenants) {
+				int tenant = this.random.nextInt(TENANTS);
+				key = this.random.nextBoolean() ? key : tenant + "-" + this.random.nextInt(8);
+				names.add("tenant", new byte[] { (byte) ('a' + tenant) })
+					.add("provider", new byte[] { (byte) ('a' + number % 2) });
+			}
 			ConsumerRecord<byte[], byte[]> record = new ConsumerRecord<>(ID.topic(), 0, this.end, 0,
 					TimestampType.CREATE_TIME, 5, 0, (key != null) ? key.getBytes(StandardCharsets.UTF_8) : null,
-					new byte[0], new RecordHeaders(), Optional.of(this.epoch));
+					new byte[0], names, Optional.of(this.epoch));
 			Entry entry = new Entry(record, key);
 			this.entries.put(record, entry);
 			this.log.put(this.end++, entry);
@@ -128,11 +152,19 @@ final class PartitionModel {
 	private void defer() {
 		int number = this.random.nextInt(KEYS + 1);
 		long digest = Digests.ofKey((number < KEYS) ? ("key-" + number).getBytes(StandardCharsets.UTF_8) : null);
-		int before = this.owner.keys().all().size();
-		if (this.owner.partition().reader().ledger().restoredRangesAhead() == 0) {
-			this.owner.keys().defer(Set.of(digest));
+		BacklogTable table = this.owner.table();
+		if (!table.mayDefer()) {
+			return;
 		}
-		this.deferrals += this.owner.keys().all().size() - before;
+		List<Long> parties = table.parties().inLedger();
+		int before = table.size();
+		if (!parties.isEmpty() && this.random.nextBoolean()) {
+			table.parties().defer(parties.get(number % parties.size()));
+		}
+		else {
+			table.keys().defer(Set.of(digest));
+		}
+		this.deferrals += table.size() - before;
 	}
 
 	private void commit() {
@@ -140,6 +172,10 @@ final class PartitionModel {
 	}
 
 	void inject(Fault fault) {
+		if (this.hasTenants && this.random.nextInt(4) == 0) {
+			this.headers = List.of(List.of("tenant"), List.of("provider"), List.<String>of())
+				.get(this.random.nextInt(3));
+		}
 		switch (fault) {
 			case CRASH -> {
 				this.mayRepeat = true;
@@ -213,12 +249,14 @@ final class PartitionModel {
 			if (entry.record.leaderEpoch().orElseThrow() > known) {
 				return;
 			}
-			boolean isListed = offset < candidate.offset()
-					|| (set.settled().contains(offset) && !set.covers(entry.digest, offset));
+			boolean isListed = offset < candidate.offset() || (set.settled().contains(offset)
+					&& !set.covers(entry.digest, offset) && !PartyRule.isCovered(set, entry.record));
 			if (isListed && (entry.runs == 0 || open.contains(entry.key))) {
 				throw new AssertionError(set + " at " + candidate.offset() + " wrongly calls " + entry + " finished");
 			}
-			if (!isListed && set.covers(entry.digest, Long.MAX_VALUE) && !set.covers(entry.digest, offset)) {
+			// The earlier records of a key may belong to a deferred tenant.
+			if (!this.hasTenants && !isListed && set.covers(entry.digest, Long.MAX_VALUE)
+					&& !set.covers(entry.digest, offset)) {
 				throw new AssertionError(set + " has " + entry + " before the backlog of its key");
 			}
 			if (!isListed) {
@@ -312,14 +350,18 @@ final class PartitionModel {
 				}, DeliveryOrder.of(Ordering.KEY), null, null);
 
 		final Intake intake = new Intake(new IntakeLimits(10_000, 1_000, 1_000_000, 1_000, 1_000_000),
-				TopicRole::source, new LaneSorter(this.dispatcher), new ByteBudget(1_000_000, () -> {
+				TopicRole::source, new LaneSorter(ContextRules.NONE, List.of(this.dispatcher), false,
+						(delivery) -> !delivery.range().backlogs().holdOr(delivery, () -> {
+						})),
+				new ByteBudget(1_000_000, () -> {
 				}), new IntakeCounts("test"), TimeSource.SYSTEM, () -> {
 				});
 
 		long position;
 
 		Owner(Progress progress) {
-			this.intake.setStrategies(new BacklogStrategies(Deferring.ON));
+			this.intake.setStrategies(new BacklogStrategies(Deferring.ON, PartitionModel.this.headers,
+					new KeyBudget(PartitionModel.this.maxKeys, new AtomicLong())));
 			this.intake.limitCommits(PartitionModel.this.metadataLimit);
 			this.intake.begin(ID, progress, null, 0);
 			seek();
@@ -329,8 +371,8 @@ final class PartitionModel {
 			return this.intake.requirePartition(ID);
 		}
 
-		DeferredKeys keys() {
-			return this.intake.strategies().keysOf(partition().id());
+		BacklogTable table() {
+			return this.intake.strategies().tableOf(partition().id());
 		}
 
 		/**
@@ -371,6 +413,7 @@ final class PartitionModel {
 						new ConsumerRecords<>(Map.of(ID, records), Map.of(ID, new OffsetAndMetadata(this.position))));
 			}
 			this.intake.proceed(false, Integer.MIN_VALUE);
+			new PartyFeeder(this.intake).run(0);
 		}
 
 		void sweep(int count) {

@@ -9,8 +9,9 @@ import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 
 import io.queuestarter.internal.base.context.RecordContext;
-import io.queuestarter.internal.engine.deferred.DeferredKeys;
+import io.queuestarter.internal.engine.deferred.BacklogTable;
 import io.queuestarter.internal.engine.deferred.Deferring;
+import io.queuestarter.internal.engine.deferred.KeyBudget;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.StartRequest;
@@ -62,8 +63,11 @@ class PartitionRangesHoldingTests {
 
 	@Test
 	void deferredRecordIsOutstandingUntilItIsSettled() {
-		DeferredKeys keys = (DeferredKeys) this.range.backlogs();
-		Delivery first = keys.take(keys.all().get(0), record(100, KEY), RecordContext.DEFAULT, 0);
+		BacklogTable table = (BacklogTable) this.range.backlogs();
+		List<Delivery> taken = new ArrayList<>();
+		table.readAgain(table.all().getFirst(), record(100, KEY),
+				(record, take) -> taken.add(take.apply(RecordContext.DEFAULT)), 0);
+		Delivery first = taken.getFirst();
 		List<Delivery> outstanding = new ArrayList<>();
 		this.ranges.forEachOutstanding(outstanding::add);
 		assertThat(outstanding).containsExactly(first);
@@ -111,7 +115,8 @@ class PartitionRangesHoldingTests {
 		PartitionRange opened = new PartitionRange(P0, TopicRole.source(P0.topic()),
 				new Progress(100, STORED, -1).parts().get(0), 10_000, this.ranges,
 				PartitionTasks.of(dispatcher.open(0)), bytes, bytes, NOTHING);
-		this.ranges.setBacklogs(new DeferredKeys(opened, STORED.deferred(), Deferring.OFF, BacklogStrategy.NONE));
+		this.ranges.setBacklogs(new BacklogTable(opened, STORED.deferred(), Deferring.OFF, List.of(), KeyBudget.OF_HEAP,
+				BacklogStrategy.NONE));
 		return opened;
 	}
 

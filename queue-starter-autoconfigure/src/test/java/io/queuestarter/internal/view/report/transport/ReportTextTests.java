@@ -96,7 +96,7 @@ class ReportTextTests {
 				0L, Duration.ZERO,
 				new Tenants(true,
 						List.of(new TenantStatus("0a1b2c3d", "test", TenantState.DOWN, 900, true, 235, 0.0, 0.5,
-								Instant.EPOCH, "a.b-0@7", text, "a.b-0@8", Duration.ZERO, "a.b-0")),
+								Instant.EPOCH, "a.b-0@7", text, "a.b-0@8", Duration.ZERO, "a.b-0", true)),
 						3, 4, true, 5, List.of("ab"), List.of("cd")),
 				new RecentOutcomes(new OutcomeCounts(2, Map.of("a.B", 0.5), Map.of(), Map.of()), OutcomeCounts.NONE, 1,
 						1, 0, null, true, "a.C", new Standstill(3, 2, 1, "a.D")),

@@ -1,0 +1,98 @@
+package io.queuestarter.internal.engine.deferred;
+
+import java.util.Deque;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
+import io.queuestarter.internal.engine.ledger.Digests;
+import io.queuestarter.internal.engine.reread.Pass;
+
+/**
+ * The pass by which a new owner of an ordered partition learns the keys of the deferred
+ * parties, which no commit has room for. No new record is admitted until it has ended.
+ * <em>Consumer thread only.</em>
+ */
+public final class InheritedKeys implements Pass {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(InheritedKeys.class);
+
+	private final BacklogTable table;
+
+	/** The partition's own reader notes the keys from here on. */
+	private final long end;
+
+	private long records;
+
+	private @Nullable Long startNanos;
+
+	InheritedKeys(BacklogTable table) {
+		this.table = table;
+		this.end = table.isOrdered ? table.range.ledger().next() : -1;
+		continueAt(0);
+	}
+
+	public boolean areKnown() {
+		return this.table.awaited.unknownFrom() == Long.MAX_VALUE;
+	}
+
+	/** Skips the offsets at which no party has an unfinished record. */
+	private void continueAt(long offset) {
+		this.table.awaited.setUnknown(this.table.parties()
+			.all()
+			.stream()
+			.mapToLong((party) -> party.nextLacked(offset))
+			.min()
+			.orElse(this.end), this.end);
+	}
+
+	@Override
+	public PartitionRange range() {
+		return this.table.range;
+	}
+
+	/** While no further key fits, the parties can run what lies before the position. */
+	@Override
+	public long position() {
+		return (areKnown() || this.table.awaited.isFull()) ? OVER : this.table.awaited.unknownFrom();
+	}
+
+	@Override
+	public void read(long from, Deque<ConsumerRecord<byte[], byte[]>> polled, long polledEnd, long nowNanos) {
+		this.startNanos = Objects.requireNonNullElse(this.startNanos, nowNanos);
+		while (!polled.isEmpty() && polled.element().offset() < this.end && !this.table.awaited.isFull()) {
+			note(polled.remove());
+		}
+		continueAt(polled.isEmpty() ? polledEnd : polled.element().offset());
+		if (areKnown()) {
+			LOGGER.info("Read {} records of '{}' in {} ms to learn the keys of its deferred tenants; it continues now",
+					this.records, range().partition(), TimeUnit.NANOSECONDS.toMillis(nowNanos - this.startNanos));
+		}
+	}
+
+	private void note(ConsumerRecord<byte[], byte[]> record) {
+		this.records++;
+		long digest = this.table.parties().digestOf(record);
+		PartyBacklog party = this.table.parties().covering(record, digest);
+		if (party != null) {
+			this.table.noteKey(party, record);
+		}
+		else if (this.table.parties().hasFinished(digest, record.offset())) {
+			long key = Digests.ofKey(record.key());
+			if (this.table.awaited.isKnownInLog(key, record.offset())) {
+				this.table.keys().obstacles().noteOutOfTurn(key, record.offset());
+			}
+		}
+	}
+
+	/** The sweeps count the loss. */
+	@Override
+	public void deleted(long from, long logStart) {
+	}
+
+}
