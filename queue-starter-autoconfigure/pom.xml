@@ -313,8 +313,8 @@
 							<doclint>all,-missing</doclint>
 							<failOnWarnings>true</failOnWarnings>
 							<quiet>true</quiet>
-							<!-- The jar is an automatic module, which reads all others -->
-							<legacyMode>true</legacyMode>
+							<!-- Javadoc resolves only the modules that a dependency requires -->
+							<additionalOptions>--add-modules jdk.management</additionalOptions>
 							<!-- The API, as "What is public" in upgrading.md lists it -->
 							<sourceFileIncludes>
 								<sourceFileInclude>io/queuestarter/*.java</sourceFileInclude>

@@ -43,7 +43,8 @@ final class EarlyDeferral {
 		queue.records().forEach((open) -> open.forEach((delivery) -> ranges.add(delivery.range())));
 		for (PartitionRange range : ranges) {
 			if (range.backlogs() instanceof BacklogTable table && !range.ranges().isRevoked()
-					&& !range.suspects().exist() && table.parties().deferWhile(() -> true)) {
+					&& !range.suspects().exist()
+					&& table.parties().deferWhile(() -> true, (last) -> !range.role().allowsSkipping())) {
 				deferred++;
 			}
 		}

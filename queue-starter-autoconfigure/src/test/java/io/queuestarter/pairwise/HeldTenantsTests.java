@@ -63,6 +63,22 @@ class HeldTenantsTests {
 	}
 
 	@Test
+	void slowTenantKeepsItsSlotsAndStopsNoOther() {
+		start(tenants().with("dispatch.max-in-flight", 50));
+		List<Trip> slow = send(2 * BACKLOG, (number) -> "slow", (number) -> "order" + number / 2);
+		slow.forEach((trip) -> trip.millis = 1_000);
+		assertThat(millisForOthers()).isLessThan(5_000 + BACKLOG / 5);
+
+		long before = slow.stream().filter(Trip::isFinished).count();
+		this.world.run(10_000);
+		assertThat(slow.stream().filter(Trip::isFinished).count() - before).isGreaterThan(400);
+		assertThat(millisForOthers()).isLessThan(1_500);
+		slow.forEach((trip) -> trip.millis = 0);
+		release(0);
+		assertInOrder();
+	}
+
+	@Test
 	void circuitKeyThatIsDownStopsNoOther() {
 		start(new Setup().with("circuit-breaker.key-header", "tenant").with("ordering", "key"));
 		hold("outage", "held0");

@@ -121,7 +121,9 @@ final class Scenario {
 					world.operator.ifItFits(() -> world.operator.pauseTenant(tenant));
 					world.send(count, (trip, number) -> {
 						trip.tenant = (number % 3 > 0) ? tenant : "b";
-						trip.key = trip.tenant + number % 4;
+						// Each tenant has many keys of its own, and some that all traffic
+						// has.
+						trip.key = (number % 5 == 0) ? "k" + number % 3 : trip.tenant + number % 40;
 					});
 					world.later(millis, () -> world.operator.resumeTenant(tenant));
 				}));

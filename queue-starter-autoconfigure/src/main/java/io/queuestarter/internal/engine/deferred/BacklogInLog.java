@@ -170,9 +170,15 @@ public abstract sealed class BacklogInLog implements BacklogStrategy.Backlog per
 		show();
 	}
 
-	/** Counts a record that a party has passed on, unless it is in memory already. */
-	void passedOn(long offset) {
-		this.inLog += (offset >= this.cursor) ? 1 : 0;
+	/** Counts a record in the log that a party has passed on. */
+	void passedOn() {
+		this.inLog++;
+		show();
+	}
+
+	/** Whether a party has yet to pass on its next record. */
+	boolean awaitsParty() {
+		return false;
 	}
 
 	/** Whether its records are known to run, and not only as trials or retries. */

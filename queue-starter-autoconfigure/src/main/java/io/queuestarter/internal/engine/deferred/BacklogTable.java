@@ -33,8 +33,8 @@ import io.queuestarter.internal.engine.ledger.Digests;
  */
 /*
  * A key and a party may cover the same record. The party then passes it on as the ledger
- * does: it calls the record finished without running it. The key runs it only afterwards,
- * because AwaitedBacklogs holds a record while it is in the log of any backlog.
+ * does: it calls the record finished without running it. The key takes it only
+ * afterwards, or the party could run it again.
  */
 public final class BacklogTable implements BacklogStrategy {
 
@@ -174,11 +174,19 @@ public final class BacklogTable implements BacklogStrategy {
 	}
 
 	/**
-	 * Gives a backlog its next record, which was read again.
+	 * Offers a backlog its next record, which was read again.
 	 * @param dispatch admits a record, by a function that takes it into its backlog
+	 * @return whether the backlog has taken it
 	 */
-	public void readAgain(BacklogInLog backlog, ConsumerRecord<byte[], byte[]> record, Dispatch dispatch,
+	public boolean offer(BacklogInLog backlog, ConsumerRecord<byte[], byte[]> record, Dispatch dispatch,
 			long nowNanos) {
+		backlog.skipTo(record.offset());
+		if (backlog instanceof DeferredBacklog key) {
+			this.keys.awaitParty(key, record);
+		}
+		if (!hasRoom(backlog)) {
+			return false;
+		}
 		switch (backlog) {
 			case DeferredBacklog key ->
 				dispatch.admit(record, (context) -> this.keys.take(key, record, context, nowNanos));
@@ -189,6 +197,7 @@ public final class BacklogTable implements BacklogStrategy {
 				party.keep(record);
 			}
 		}
+		return true;
 	}
 
 	/** Remembers the key of a record that a party has in the log. */
@@ -418,7 +427,8 @@ public final class BacklogTable implements BacklogStrategy {
 
 	@Override
 	public boolean awaitsRecords() {
-		return this.all.stream().anyMatch((backlog) -> backlog.first() == null && !backlog.isEmpty());
+		return this.all.stream()
+			.anyMatch((backlog) -> backlog.first() == null && !backlog.isEmpty() && !backlog.awaitsParty());
 	}
 
 	@Override

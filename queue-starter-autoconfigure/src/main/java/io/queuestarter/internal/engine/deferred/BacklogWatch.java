@@ -137,7 +137,12 @@ public final class BacklogWatch {
 			return needsOver(SOON) && bytes() >= first().range().memory().bytes().limit() / LARGE_SHARE;
 		}
 
-		boolean needsOver(Duration time) {
+		/** Whether it needs over ten seconds. */
+		public boolean isBusy() {
+			return needsOver(Duration.ofSeconds(10));
+		}
+
+		private boolean needsOver(Duration time) {
 			return this.nanosNeeded > time.toNanos();
 		}
 

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.ledger.DeferredKey;
+import io.queuestarter.internal.view.search.Hit;
 
 /**
  * The unfinished records of one {@link DeferredKey deferred key}. <em>Consumer thread
@@ -30,6 +31,9 @@ public final class DeferredBacklog extends BacklogInLog {
 	private final long inheritedFrom;
 
 	private boolean isUntried;
+
+	/** The party that had its next record when that was last read, or null. */
+	private KeysInLog.@Nullable Hit party;
 
 	/** Creates the backlog of a key whose records have all been read so far. */
 	DeferredBacklog(BacklogTable table, long digest, List<Delivery> unfinished) {
@@ -74,7 +78,16 @@ public final class DeferredBacklog extends BacklogInLog {
 
 	@Override
 	boolean isUntried() {
-		return this.isUntried;
+		return this.isUntried && !awaitsParty();
+	}
+
+	void await(KeysInLog.Hit next) {
+		this.party = next;
+	}
+
+	@Override
+	boolean awaitsParty() {
+		return this.party != null && this.party.offset() == cursor() && this.party.isInLog();
 	}
 
 	@Override

@@ -192,12 +192,20 @@ public final class DeferredKeys {
 		this.bytesPerKey = bytes;
 	}
 
+	/** Lets a key wait if a party has yet to pass on its next record. */
+	void awaitParty(DeferredBacklog backlog, ConsumerRecord<byte[], byte[]> next) {
+		PartyBacklog party = this.table.parties().isEmpty() ? null : this.table.parties().holding(next);
+		if (party != null) {
+			backlog.await(new KeysInLog.Hit(party, next.offset()));
+		}
+	}
+
 	boolean hasRoom(DeferredBacklog backlog) {
-		return backlog.isBelow(this.bytesPerKey);
+		return !backlog.awaitsParty() && backlog.isBelow(this.bytesPerKey);
 	}
 
 	boolean isRunningOut(DeferredBacklog backlog) {
-		return backlog.isBelow(this.bytesPerKey / 2);
+		return !backlog.awaitsParty() && backlog.isBelow(this.bytesPerKey / 2);
 	}
 
 	/** What keeps further keys from being deferred. */

@@ -15,6 +15,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -26,7 +27,6 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
-import io.queuestarter.internal.engine.gate.Obstacle;
 import io.queuestarter.internal.engine.ledger.DeferredKey;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 
@@ -230,9 +230,10 @@ public final class DeferredParties {
 	/**
 	 * Defers the parties with the most waiting records, as long as a condition holds and
 	 * the commit has space.
+	 * @param isEligible is asked with the last record of a party
 	 * @return whether it has deferred any
 	 */
-	public boolean deferWhile(BooleanSupplier needsRoom) {
+	public boolean deferWhile(BooleanSupplier needsRoom, Predicate<Delivery> isEligible) {
 		this.hasRefused = false;
 		if (!this.table.mayDefer() || !needsRoom.getAsBoolean()) {
 			return false;
@@ -242,7 +243,7 @@ public final class DeferredParties {
 		Map<Long, Long> waiting = new LinkedHashMap<>();
 		boolean lacksMemory = this.range.memory().isNearlySpent();
 		this.inLedger.forEach((digest, party) -> {
-			if (this.table.isOrdered && !isHeldBack(party.records().lastEntry().getValue())) {
+			if (!isEligible.test(party.records().lastEntry().getValue())) {
 				return;
 			}
 			if (party.records().size() >= MIN_RECORDS) {
@@ -274,15 +275,6 @@ public final class DeferredParties {
 			.map((party) -> party.records().lastEntry().getValue())
 			.anyMatch((last) -> this.table.isOrdered || last.polled().isDropped() || isStalled(last));
 		return this.all.size() > before;
-	}
-
-	/**
-	 * Whether the gate keeps the scope of a record from starting for a reason that may
-	 * last. A source keeps other backlogs in its window, because they get their turn.
-	 */
-	private static boolean isHeldBack(Delivery delivery) {
-		Obstacle closed = delivery.waits().closedBy();
-		return closed != null && !closed.fillsBuffer() && closed != Obstacle.PARTITION_PAUSE;
 	}
 
 	/** The first party takes much of the commit's space from the window. */
@@ -559,6 +551,15 @@ public final class DeferredParties {
 		return this.all.stream()
 			.filter((backlog) -> backlog.from() <= record.offset() && backlog.digest() == digests
 				.computeIfAbsent(backlog.rule().headers(), (headers) -> new PartyRule(headers).digestOf(record)))
+			.findAny()
+			.orElse(null);
+	}
+
+	/** The backlog that has yet to dispatch a record, or null. */
+	@Nullable PartyBacklog holding(ConsumerRecord<byte[], byte[]> record) {
+		return this.all.stream()
+			.filter((backlog) -> backlog.mayHold(record.offset())
+					&& backlog.digest() == backlog.rule().digestOf(record))
 			.findAny()
 			.orElse(null);
 	}

@@ -1,6 +1,5 @@
 package io.queuestarter.internal.engine.deferred;
 
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -34,7 +33,7 @@ import io.queuestarter.internal.engine.ledger.PartitionLedger;
 public final class KeyDeferrer {
 
 	/** The number of failing or busy keys that a partition can defer. */
-	private static final int MAX_KEYS = 64;
+	public static final int MAX_KEYS = 64;
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(KeyDeferrer.class);
 
@@ -44,8 +43,6 @@ public final class KeyDeferrer {
 	 * shrinks in proportion.
 	 */
 	private static final int RESERVE_FOR_FAILING = 16;
-
-	private static final Duration BUSY = Duration.ofSeconds(10);
 
 	/** Fewer records take less of the commit metadata than their deferred key would. */
 	private static final int MIN_RECORDS = 4;
@@ -86,8 +83,7 @@ public final class KeyDeferrer {
 			}
 			List<Delivery> covered = backlog.records().stream().filter((each) -> each.order().isDeferrable()).toList();
 			this.failingKeys += backlog.isFailing() ? 1 : 0;
-			boolean isInTrouble = backlog.isFailing() || backlog.needsOver(BUSY)
-					|| (this.isForMemory && backlog.isLarge());
+			boolean isInTrouble = backlog.isFailing() || backlog.isBusy() || (this.isForMemory && backlog.isLarge());
 			this.scheduled += isInTrouble ? backlog.records().size() - covered.size() : 0;
 			if (isInTrouble && covered.size() >= MIN_RECORDS) {
 				(backlog.isFailing() ? this.failing : this.busy).add(new Backlog(covered, backlog.nanosNeeded()));

@@ -219,7 +219,7 @@ public final class PartyBacklog extends BacklogInLog {
 		while (!this.readAhead.isEmpty() && keys.of(this.readAhead.element()) instanceof DeferredBacklog key) {
 			long offset = uncount(this.readAhead.remove()).offset();
 			finish(offset);
-			key.passedOn(offset);
+			key.passedOn();
 			show();
 		}
 	}

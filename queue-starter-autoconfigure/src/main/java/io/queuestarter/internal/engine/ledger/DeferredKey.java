@@ -80,6 +80,11 @@ public record DeferredKey(long digest, long from, long records, @Nullable Party 
 	 */
 	public record Party(List<String> headers, OffsetRanges finished, long end, boolean isOrdered) {
 
+		/** Creates that of a side partition. */
+		public Party(List<String> headers, OffsetRanges finished, long end) {
+			this(headers, finished, end, false);
+		}
+
 		private Party below(long offset) {
 			return new Party(this.headers, this.finished.below(offset),
 					(this.end != Long.MAX_VALUE) ? Math.min(this.end, offset) : this.end, this.isOrdered);

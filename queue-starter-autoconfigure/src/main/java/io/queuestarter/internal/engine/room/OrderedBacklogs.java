@@ -1,6 +1,7 @@
 package io.queuestarter.internal.engine.room;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -9,29 +10,35 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.internal.engine.admission.Lane;
 import io.queuestarter.internal.engine.deferred.BacklogTable;
 import io.queuestarter.internal.engine.deferred.BacklogWatch;
 import io.queuestarter.internal.engine.deferred.BacklogWatch.Backlog;
+import io.queuestarter.internal.engine.deferred.DeferredParties;
 import io.queuestarter.internal.engine.deferred.KeyDeferrer;
 import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
 import io.queuestarter.internal.engine.delivery.range.DeferralObstacle;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
+import io.queuestarter.internal.engine.gate.Obstacle;
 import io.queuestarter.internal.engine.waiting.Refetcher;
 
 /**
  * Keeps the backlog of a key or tenant from stopping the others in an ordered queue,
  * whose records cannot move to the side topic. If the window or the memory is full, held
- * tenants are deferred, and then keys. What cannot be deferred is dropped from a memory
- * that is full: the backlogs of further keys and of tenants, and the first records of
- * failing keys. <em>Consumer thread only.</em>
+ * and slow tenants are deferred, and then keys. What cannot be deferred is dropped from a
+ * memory that is full: the backlogs of further keys and of tenants, and the first records
+ * of failing keys. <em>Consumer thread only.</em>
  */
 final class OrderedBacklogs {
 
@@ -108,7 +115,7 @@ final class OrderedBacklogs {
 					|| blocked.containsKey(range.memory().queueBytes());
 			BacklogTable table = this.tables.get(range.partition());
 			if (table != null && range.role().allowsSkipping()) {
-				deferParties(range, table, isShortOfMemory);
+				deferParties(range, table, isShortOfMemory, nowNanos);
 				KeyDeferrer.deferIfFull(range, table, isShortOfMemory, () -> this.keys.backlogsOf(range, nowNanos),
 						this.mayReread, () -> this.hasTenants || this.lanes.get(0).dispatcher().waiting() == 0);
 			}
@@ -117,25 +124,47 @@ final class OrderedBacklogs {
 	}
 
 	/** In an outage of everything, reading on would only find more of the same. */
-	private void deferParties(PartitionRange range, BacklogTable table, boolean isShortOfMemory) {
+	private void deferParties(PartitionRange range, BacklogTable table, boolean isShortOfMemory, long nowNanos) {
 		if (range.suspects().isSearching() || !table.mayDefer()) {
 			return;
 		}
-		int before = table.parties().all().size();
+		DeferredParties parties = table.parties();
+		int before = parties.all().size();
 		boolean mayDefer = this.mayDeferParties.getAsBoolean() && !this.lanes.getFirst().isPaused();
-		if (table.parties()
-			.deferWhile(
-					() -> mayDefer && (isShortOfMemory || range.window().isFull() || range.window().isNearlyFull()))) {
+		Supplier<Set<Object>> slow = SingletonSupplier.of(() -> slowTenants(range, nowNanos));
+		if (parties.deferWhile(
+				() -> mayDefer && (isShortOfMemory || range.window().isFull() || range.window().isNearlyFull()),
+				(last) -> isHeldBack(last) || slow.get().contains(tenantOf(last)))) {
 			LOGGER.info(
-					"Deferred {} held tenant(s) or circuit key(s) of '{}', so that the others continue; their records wait in the topic",
-					table.parties().all().size() - before, range.partition());
+					"Deferred {} held or slow tenant(s) of '{}', so that the others continue; their records wait in the topic",
+					parties.all().size() - before, range.partition());
 		}
-		if (mayDefer && !table.parties().isEmpty()) {
+		if (mayDefer && !parties.isEmpty()) {
 			KeyDeferrer.deferWithinParties(table);
 		}
 		if (range.memory().queueBytes().overflowsReserve()) {
-			this.selector.dropStalled(table.parties().stalled());
+			this.selector.dropStalled(parties.stalled());
 		}
+	}
+
+	/** Whether the gate closes the line of a record for a reason that may last. */
+	private static boolean isHeldBack(Delivery delivery) {
+		Obstacle closed = delivery.waits().closedBy();
+		return closed != null && !closed.fillsBuffer() && closed != Obstacle.PARTITION_PAUSE;
+	}
+
+	/** The tenants whose backlog needs long, and has too many keys to defer these. */
+	private Set<Object> slowTenants(PartitionRange range, long nowNanos) {
+		return this.tenants.backlogsOf(range, nowNanos)
+			.stream()
+			.filter((backlog) -> backlog.isBusy() && backlog.records()
+				.stream()
+				.filter((delivery) -> delivery.state() == DeliveryState.QUEUED)
+				.map((delivery) -> delivery.polled().orderKey())
+				.distinct()
+				.count() > KeyDeferrer.MAX_KEYS)
+			.map((backlog) -> tenantOf(backlog.first()))
+			.collect(Collectors.toCollection(HashSet::new));
 	}
 
 	private boolean hasBlocked(ByteBudget budget) {

@@ -30,7 +30,7 @@ record PartyDeferrer(Map<TopicPartition, BacklogTable> tables, SidePartition sid
 		boolean isMoving = false;
 		// The copy of a suspect would not be a suspect.
 		if (!range.suspects().exist()) {
-			if (this.mayDefer.getAsBoolean() && parties.deferWhile(() -> needsRoom(range))) {
+			if (this.mayDefer.getAsBoolean() && parties.deferWhile(() -> needsRoom(range), (last) -> true)) {
 				return true;
 			}
 			for (Delivery delivery : parties.blocking(nowNanos)) {

@@ -27,9 +27,9 @@ class DeferredPartiesTextTests {
 						new DeferredKey.Party(List.of("kunde-ä"), OffsetRanges.EMPTY.missing(1_010, 1_900), 4_000,
 								false)),
 				new DeferredKey(8, 5_000, 3,
-						new DeferredKey.Party(List.of("lane", "tenant"), dense.build(), Long.MAX_VALUE, false)),
+						new DeferredKey.Party(List.of("lane", "tenant"), dense.build(), Long.MAX_VALUE)),
 				new DeferredKey(9, 6_000, 0,
-						new DeferredKey.Party(List.of("lane", "tenant"), OffsetRanges.EMPTY, Long.MAX_VALUE, false))));
+						new DeferredKey.Party(List.of("lane", "tenant"), OffsetRanges.EMPTY, Long.MAX_VALUE))));
 		String text = "qs7bcKvgtpiBepiBegP_________-QDQhgMLAQhrdW5kZS3DpLgXCvoGAAAAAAAAAAigHwNVAgRsYW5lBnRlbmFudAFVVVVVVVVVVVVVAAAAAAAAAAmIJwAA";
 
 		assertThat(encode(set, AckedSetCodec.MAX_LENGTH).text()).isEqualTo(text);
@@ -89,7 +89,7 @@ class DeferredPartiesTextTests {
 		}
 		return new DeferredKey(digest, from, random.nextInt(1_000_000),
 				new DeferredKey.Party(List.of("tenant" + random.nextInt(2)), finished.build(),
-						random.nextBoolean() ? FRONT : Long.MAX_VALUE, false));
+						random.nextBoolean() ? FRONT : Long.MAX_VALUE));
 	}
 
 	private static AckedSet progress(List<DeferredKey> parties) {

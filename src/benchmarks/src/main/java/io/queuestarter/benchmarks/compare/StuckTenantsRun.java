@@ -23,9 +23,12 @@ import io.confluent.parallelconsumer.ParallelConsumerOptions.ProcessingOrder;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.ApplicationContext;
+import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.util.Assert;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -53,9 +56,15 @@ public final class StuckTenantsRun {
 	/** The last reading of each consumer, because its meters end with it. */
 	private final Map<String, Long> bytesRead = new ConcurrentHashMap<>();
 
+	private final boolean isOrdered;
+
+	/** Waits for the record that is sent during the restart. */
+	private final CountDownLatch restarted = new CountDownLatch(1);
+
 	private volatile boolean isRepaired;
 
-	private StuckTenantsRun(int floodRate) {
+	private StuckTenantsRun(int floodRate, boolean isOrdered) {
+		this.isOrdered = isOrdered;
 		this.floodRate = floodRate;
 		this.flood = new CountDownLatch(floodRate * StuckTenantsLoad.FLOOD_SECONDS);
 	}
@@ -66,15 +75,17 @@ public final class StuckTenantsRun {
 	 * @throws Exception if the run fails
 	 */
 	public static void main(String[] args) throws Exception {
-		StuckTenantsRun run = new StuckTenantsRun(Integer.parseInt(args[4]));
-		boolean isQueue = args[0].equals("queue");
+		StuckTenantsRun run = new StuckTenantsRun(Integer.parseInt(args[4]), args[0].equals("queue-key"));
+		boolean isQueue = args[0].startsWith("queue");
 		try (Cluster cluster = new Cluster(args[1]);
 				KafkaProducer<byte[], byte[]> producer = cluster.producer();
 				AutoCloseable arm = isQueue ? run.startQueue(args[1], args[2])
 						: HealthyWaits.startParallel(
 								args[0].endsWith("key") ? ProcessingOrder.KEY : ProcessingOrder.UNORDERED, 100_000,
 								args[1], args[2], run::deliver)) {
-			JsonMapper.shared().writeValue(Path.of(args[3]), run.measure(producer, args[2], isQueue));
+			JsonMapper.shared()
+				.writeValue(Path.of(args[3]),
+						run.measure(producer, args[2], isQueue ? (ApplicationContext) arm : null));
 		}
 	}
 
@@ -83,7 +94,8 @@ public final class StuckTenantsRun {
 			.properties(Map.of("logging.config", "classpath:logback.xml", "spring.kafka.bootstrap-servers", address,
 					"compared.topic", topic, "spring.kafka.consumer.auto-offset-reset", "earliest",
 					"spring.kafka.consumer.value-deserializer", ByteArrayDeserializer.class.getName(),
-					"kafka-queue.defaults.dispatch.tenant-header", "tenant"))
+					"kafka-queue.defaults.dispatch.tenant-header", "tenant", "kafka-queue.defaults.ordering",
+					this.isOrdered ? "key" : "unordered"))
 			.initializers((context) -> context.getBeanFactory().registerSingleton("run", this))
 			.run();
 	}
@@ -96,6 +108,9 @@ public final class StuckTenantsRun {
 		else if (event.key().startsWith("warm-up")) {
 			this.warmUp.countDown();
 		}
+		else if (event.key().equals("restarted")) {
+			this.restarted.countDown();
+		}
 		else if (!this.isRepaired && event.key().startsWith("down")) {
 			throw new UncheckedIOException(new ConnectException("Connection refused"));
 		}
@@ -105,14 +120,14 @@ public final class StuckTenantsRun {
 		}
 	}
 
-	private Figures measure(KafkaProducer<byte[], byte[]> producer, String topic, boolean catchesUp)
+	private Figures measure(KafkaProducer<byte[], byte[]> producer, String topic, @Nullable ApplicationContext queue)
 			throws InterruptedException, JMException {
 		for (int number = 0; number < WARM_UP_RECORDS; number++) {
-			producer.send(StuckTenantsLoad.record(topic, "warm-up" + number, -1));
+			producer.send(StuckTenantsLoad.record(topic, "warm-up" + number, "warm-up" + number, -1));
 		}
 		Assert.state(this.warmUp.await(LONGEST_SECONDS, TimeUnit.SECONDS), "The arm has not started");
 		long start = System.currentTimeMillis();
-		StuckTenantsLoad.send(producer, topic, this.floodRate, start);
+		StuckTenantsLoad.send(producer, topic, this.floodRate, start, this.isOrdered);
 		Thread.sleep(5_000);
 		long end = System.currentTimeMillis();
 		int started = (int) IntStream.range(0, HEALTHY).filter((number) -> this.waits.get(number) > 0).count();
@@ -123,7 +138,10 @@ public final class StuckTenantsRun {
 		System.gc();
 		long heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
 		long whileStuck = readBytes();
-		long read = whileStuck;
+		boolean catchesUp = queue != null;
+		long restartMillis = (queue != null) ? restart(queue, producer, topic) : 0;
+		long beforeRepair = readBytes();
+		long read = beforeRepair;
 		this.isRepaired = true;
 		long repaired = System.currentTimeMillis();
 		while (catchesUp && !this.flood.await(100, TimeUnit.MILLISECONDS)) {
@@ -131,8 +149,20 @@ public final class StuckTenantsRun {
 					"The tenants have not caught up");
 			read = readBytes();
 		}
-		return new Figures(all, started, heap, whileStuck, read - whileStuck,
-				catchesUp ? System.currentTimeMillis() - repaired : 0);
+		return new Figures(all, started, heap, whileStuck, read - beforeRepair,
+				catchesUp ? System.currentTimeMillis() - repaired : 0, restartMillis);
+	}
+
+	/** Returns the time from a new start of the queue until a healthy record runs. */
+	private long restart(ApplicationContext queue, KafkaProducer<byte[], byte[]> producer, String topic)
+			throws InterruptedException {
+		KafkaListenerEndpointRegistry containers = queue.getBean(KafkaListenerEndpointRegistry.class);
+		containers.stop();
+		producer.send(StuckTenantsLoad.record(topic, "restarted", "restarted", -1));
+		long start = System.currentTimeMillis();
+		containers.start();
+		Assert.state(this.restarted.await(LONGEST_SECONDS, TimeUnit.SECONDS), "The queue has not continued");
+		return System.currentTimeMillis() - start;
 	}
 
 	/** What all consumers have fetched. */
@@ -158,9 +188,11 @@ public final class StuckTenantsRun {
 	 * has not started
 	 * @param heapBytes in use after the flood
 	 * @param readBytes fetched until then
+	 * @param restartMillis from a new start of the queue until a healthy record ran
 	 * @param catchUpBytes fetched after the repair, until the flood had run
 	 */
-	record Figures(long[] waits, int started, long heapBytes, long readBytes, long catchUpBytes, long catchUpMillis) {
+	record Figures(long[] waits, int started, long heapBytes, long readBytes, long catchUpBytes, long catchUpMillis,
+			long restartMillis) {
 
 	}
 

@@ -180,15 +180,8 @@ public final class Sweeps implements RereadClient {
 
 		private void offer(ConsumerRecord<byte[], byte[]> record, BacklogInLog backlog, Set<BacklogInLog> served,
 				long nowNanos) {
-			if (!served.contains(backlog)) {
-				return;
-			}
-			if (this.table.hasRoom(backlog)) {
-				this.table.readAgain(backlog, record,
-						(next, take) -> Sweeps.this.intake.admitAgain(this.partition, next, take), nowNanos);
-			}
-			else {
-				backlog.skipTo(record.offset());
+			if (served.contains(backlog) && !this.table.offer(backlog, record,
+					(next, take) -> Sweeps.this.intake.admitAgain(this.partition, next, take), nowNanos)) {
 				served.remove(backlog);
 			}
 		}

@@ -122,7 +122,8 @@ class DeferredPartiesModelTests {
 				case 0 -> append(1 + this.random.nextInt(30));
 				case 1, 2, 3 -> poll(1 + this.random.nextInt(40));
 				case 4, 5, 6 -> sweep(1 + this.random.nextInt(30));
-				case 7, 8 -> parties().ifPresent((parties) -> parties.deferWhile(() -> this.random.nextInt(4) > 0));
+				case 7, 8 -> parties()
+					.ifPresent((parties) -> parties.deferWhile(() -> this.random.nextInt(4) > 0, (last) -> true));
 				case 9 -> Optional.ofNullable(this.intake.strategies().tableOf(ID))
 					.ifPresent((table) -> table.setBytes(this.random.nextInt(4) * 5_000L));
 				case 10, 11, 12 -> dispatch();

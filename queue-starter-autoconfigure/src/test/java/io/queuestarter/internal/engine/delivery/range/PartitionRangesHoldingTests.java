@@ -65,7 +65,7 @@ class PartitionRangesHoldingTests {
 	void deferredRecordIsOutstandingUntilItIsSettled() {
 		BacklogTable table = (BacklogTable) this.range.backlogs();
 		List<Delivery> taken = new ArrayList<>();
-		table.readAgain(table.all().getFirst(), record(100, KEY),
+		table.offer(table.all().getFirst(), record(100, KEY),
 				(record, take) -> taken.add(take.apply(RecordContext.DEFAULT)), 0);
 		Delivery first = taken.getFirst();
 		List<Delivery> outstanding = new ArrayList<>();
