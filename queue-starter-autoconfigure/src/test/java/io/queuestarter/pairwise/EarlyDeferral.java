@@ -71,9 +71,12 @@ final class EarlyDeferral {
 				|| !range.window().wouldFit(range.ledger().span(), range.outstandingInLedger(), maxEntries * 4 / 5)) {
 			return false;
 		}
-		List<Long> parties = table.parties().inLedger();
-		parties.stream().limit(1).forEach(table.parties()::defer);
-		return !parties.isEmpty();
+		return table.parties()
+			.inLedger()
+			.entrySet()
+			.stream()
+			.limit(1)
+			.anyMatch((party) -> table.parties().defer(party.getKey(), party.getValue()));
 	}
 
 }

@@ -4,6 +4,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SplittableRandom;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
@@ -11,6 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.control.commands.Command;
@@ -41,7 +43,7 @@ class HeldTenantsTests {
 			variants = { "pause, latest, 1", "rate, key, 10", "outage, latest, 1", "busy, latest, 10" })
 	void othersStayPromptThroughADeploymentAndAKill(String hold, String ordering, int count) {
 		int tenants = Effort.of(count, 50);
-		Setup setup = tenants().with("ordering", ordering);
+		Setup setup = ordering.equals("latest") ? latest() : tenants();
 		start(setup);
 		IntStream.range(0, tenants).forEach((number) -> hold(hold, "held" + number));
 		send(BACKLOG, (number) -> "held" + number % tenants, (number) -> "order" + number);
@@ -62,9 +64,10 @@ class HeldTenantsTests {
 		assertThat(this.world.trips).allMatch((trip) -> trip.successes > 0);
 	}
 
-	@Test
-	void slowTenantKeepsItsSlotsAndStopsNoOther() {
-		start(tenants().with("dispatch.max-in-flight", 50));
+	@ParameterizedTest
+	@ValueSource(ints = { 100_000, 2_000 })
+	void slowTenantKeepsItsSlotsAndStopsNoOther(int buffer) {
+		start(tenants().with("dispatch.max-in-flight", 50).with("buffer.max-records", buffer));
 		List<Trip> slow = send(2 * BACKLOG, (number) -> "slow", (number) -> "order" + number / 2);
 		slow.forEach((trip) -> trip.millis = 1_000);
 		assertThat(millisForOthers()).isLessThan(5_000 + BACKLOG / 5);
@@ -74,6 +77,28 @@ class HeldTenantsTests {
 		assertThat(slow.stream().filter(Trip::isFinished).count() - before).isGreaterThan(400);
 		assertThat(millisForOthers()).isLessThan(1_500);
 		slow.forEach((trip) -> trip.millis = 0);
+		release(0);
+		assertInOrder();
+	}
+
+	@Test
+	void ordinaryBacklogOfTenantsThatShareAllKeysKeepsTheSlotsBusy() {
+		Setup setup = tenants().with("dispatch.max-in-flight", 20);
+		start(setup);
+		SplittableRandom random = new SplittableRandom(1);
+		List<Trip> all = send(8_000, (number) -> "provider" + random.nextInt(3),
+				(number) -> "account" + random.nextInt(1_000));
+		all.forEach((trip) -> trip.millis = 500);
+		this.world.run(10_000);
+		assertThat(parties()).isNotEmpty();
+		this.world.deploy(setup);
+		this.world.run(10_000);
+
+		long before = all.stream().filter(Trip::isFinished).count();
+		this.world.run(20_000);
+		// 20 slots allow 800.
+		assertThat(all.stream().filter(Trip::isFinished).count() - before).isGreaterThan(640);
+		all.forEach((trip) -> trip.millis = 0);
 		release(0);
 		assertInOrder();
 	}
@@ -140,7 +165,7 @@ class HeldTenantsTests {
 
 	@Test
 	void onlyTheNewestOfEachKeyRunsAfterAPause() {
-		start(tenants().with("ordering", "latest"));
+		start(latest());
 		hold("pause", "held0");
 		List<Trip> all = send(3 * BACKLOG, (number) -> "held0", (number) -> "order" + number % BACKLOG);
 		millisForOthers();
@@ -191,9 +216,12 @@ class HeldTenantsTests {
 	}
 
 	private static Setup tenants() {
-		return new Setup().with("dispatch.tenant-header", "tenant")
-			.with("ordering", "key")
-			.with("buffer.max-records", 1_000);
+		return new Setup().with("dispatch.tenant-header", "tenant").with("ordering", "key");
+	}
+
+	/** Its window has room for a full buffer. */
+	private static Setup latest() {
+		return tenants().with("ordering", "latest").with("buffer.max-records", Effort.of(1_000, 100_000));
 	}
 
 	private void start(Setup setup) {

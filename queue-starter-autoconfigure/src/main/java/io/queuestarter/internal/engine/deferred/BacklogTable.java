@@ -284,7 +284,7 @@ public final class BacklogTable implements BacklogStrategy {
 	/** Only a settled record itself tells which party has finished it. */
 	@Override
 	public boolean needsLog() {
-		return !isEmpty() || !this.parties.inLedger().isEmpty();
+		return !isEmpty() || this.parties.areFollowed();
 	}
 
 	@Override

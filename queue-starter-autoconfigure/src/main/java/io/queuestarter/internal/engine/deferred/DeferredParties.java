@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
@@ -42,20 +41,11 @@ import io.queuestarter.internal.engine.ledger.OffsetRanges;
  * "from" in which it has only finished records. A shorter list causes repeats, never a
  * loss.
  *
- * To know those ranges when a party is deferred, the table follows the records of every
- * party in the ledger.
- *
  * An entry names the headers of its rule. If a deployment has changed them, the entry
  * keeps its rule, but ends at the offsets that the former owner has read. The new rule
  * applies from there on, so no record belongs to two backlogs.
  */
 public final class DeferredParties {
-
-	/** A backlog with fewer waiting records takes less space in the window. */
-	private static final int MIN_RECORDS = 8;
-
-	/** The last quarter of the table is kept for backlogs of this size. */
-	private static final int MANY_RECORDS = 256;
 
 	/** One entry of the commit has so many {@linkplain OpenOffsets#units units}. */
 	private static final int UNITS_PER_ENTRY = 8;
@@ -65,6 +55,9 @@ public final class DeferredParties {
 	 * the rest.
 	 */
 	private static final double SHARE_OF_DISPATCHED = 0.6;
+
+	/** A look at each dispatched record is too costly for each poll. */
+	private static final long MEASURE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
 	private static final double NANOS_PER_SECOND = TimeUnit.SECONDS.toNanos(1);
 
@@ -80,8 +73,12 @@ public final class DeferredParties {
 	/** That rule, and those of the backlogs of former owners. */
 	private final Map<List<String>, PartyRule> rules = new LinkedHashMap<>();
 
-	/** The parties whose records are in the ledger, by digest. */
-	private final Map<Long, OpenOffsets> inLedger = new LinkedHashMap<>();
+	private final PartiesInLedger inLedger;
+
+	/**
+	 * The records that were polled before their party was deferred, and so report no end.
+	 */
+	private final List<Ended> fromLedger = new ArrayList<>();
 
 	/** The parties that are deferred, and get their new records. */
 	private final Map<Long, PartyBacklog> deferred = new HashMap<>();
@@ -107,6 +104,8 @@ public final class DeferredParties {
 
 	private long sharedNanos;
 
+	private long measuredNanos;
+
 	private boolean isClosed;
 
 	private boolean hasRefused;
@@ -114,6 +113,7 @@ public final class DeferredParties {
 	DeferredParties(BacklogTable table, List<String> headers) {
 		this.table = table;
 		this.range = table.range;
+		this.inLedger = new PartiesInLedger(table.range);
 		this.rule = this.rules.computeIfAbsent(headers, PartyRule::new);
 	}
 
@@ -165,34 +165,19 @@ public final class DeferredParties {
 
 	/** Notes a record that has entered the ledger, and could be deferred. */
 	void follow(Delivery delivery, long digest) {
-		if (delivery.offset() >= this.ruleFrom && !this.rule.headers().isEmpty()
-				&& !this.deferred.containsKey(digest)) {
-			this.inLedger.computeIfAbsent(digest, (same) -> new OpenOffsets(OffsetRanges.EMPTY)).add(delivery);
-			delivery.onEnd(() -> this.ended.add(new Ended(delivery, digest, null)));
+		if (delivery.offset() >= this.ruleFrom && areFollowed() && !this.deferred.containsKey(digest)) {
+			this.inLedger.add(delivery, digest);
 		}
 	}
 
 	/** Notes a record that the ledger has settled without running it. */
 	void finishedInLedger(long digest, long offset) {
-		OpenOffsets party = this.inLedger.get(digest);
-		if (party != null) {
-			party.finish(offset, Long.MAX_VALUE);
-		}
+		this.inLedger.addFinished(digest, offset);
 	}
 
 	/** Calls a record in memory finished, because its key has been deferred. */
 	void leaveToKey(Delivery delivery) {
 		this.all.forEach((backlog) -> backlog.leaveToKey(delivery));
-		this.inLedger.values().removeIf((party) -> finishInLedger(party, delivery));
-	}
-
-	/** Returns whether that was the last record of the party in the ledger. */
-	private static boolean finishInLedger(OpenOffsets party, Delivery delivery) {
-		if (party.remove(delivery) && !party.records().isEmpty()) {
-			party.finish(delivery.offset(), Long.MAX_VALUE);
-			party.forgetBefore(party.records().firstKey());
-		}
-		return party.records().isEmpty();
 	}
 
 	/** Whether a deferred party lists its record at an offset as finished. */
@@ -235,52 +220,18 @@ public final class DeferredParties {
 	 */
 	public boolean deferWhile(BooleanSupplier needsRoom, Predicate<Delivery> isEligible) {
 		this.hasRefused = false;
-		if (!this.table.mayDefer() || !needsRoom.getAsBoolean()) {
+		if (!areFollowed() || !this.table.mayDefer() || !needsRoom.getAsBoolean()) {
 			return false;
 		}
 		this.table.advance();
 		int before = this.all.size();
-		Map<Long, Long> waiting = new LinkedHashMap<>();
-		boolean lacksMemory = this.range.memory().isNearlySpent();
-		this.inLedger.forEach((digest, party) -> {
-			if (!isEligible.test(party.records().lastEntry().getValue())) {
-				return;
-			}
-			if (party.records().size() >= MIN_RECORDS) {
-				waiting.put(digest, party.records().values().stream().filter(DeferredParties::waitsForItsTurn).count());
-			}
-			// The memory can be full before any party has many records in it.
-			if (lacksMemory && isStalled(party.records().firstEntry().getValue())) {
-				waiting.merge(digest, (long) MIN_RECORDS, Math::max);
-			}
-		});
-		if (this.table.isOrdered && isEmpty() && !isWorthTheSpace(waiting.values())) {
-			return false;
-		}
-		List<Map.Entry<Long, Long>> largestFirst = new ArrayList<>(waiting.entrySet());
-		if (!this.table.isOrdered && areTooMany(waiting.keySet())) {
-			largestFirst.removeIf((party) -> !Objects.requireNonNull(this.inLedger.get(party.getKey())).isDense());
-		}
-		largestFirst.sort(Map.Entry.<Long, Long>comparingByValue().reversed());
-		for (Map.Entry<Long, Long> party : largestFirst) {
-			if (hasSpaceFor(party.getKey(), party.getValue()) && needsRoom.getAsBoolean()) {
-				defer(party.getKey());
-			}
-		}
-		this.hasRefused = waiting.entrySet()
-			.stream()
-			.filter((party) -> party.getValue() >= MIN_RECORDS)
-			.map((party) -> this.inLedger.get(party.getKey()))
-			.filter(Objects::nonNull)
-			.map((party) -> party.records().lastEntry().getValue())
-			.anyMatch((last) -> this.table.isOrdered || last.polled().isDropped() || isStalled(last));
+		this.hasRefused = new PartyChooser(this.table, isEligible).deferWhile(needsRoom);
 		return this.all.size() > before;
 	}
 
-	/** The first party takes much of the commit's space from the window. */
-	private boolean isWorthTheSpace(Collection<Long> waiting) {
-		long records = waiting.stream().filter((count) -> count >= MIN_RECORDS).mapToLong(Long::longValue).sum();
-		return records >= Math.min(MANY_RECORDS, this.range.outstandingInLedger() / 4);
+	/** Whether any party can be deferred. */
+	boolean areFollowed() {
+		return !this.rule.headers().isEmpty();
 	}
 
 	/** Whether a slow or stalled party stayed in the window when room was last needed. */
@@ -288,57 +239,40 @@ public final class DeferredParties {
 		return this.hasRefused;
 	}
 
-	/**
-	 * Whether the table cannot take all of these parties whose first attempts wait. If
-	 * their records alternate, deferring some would scatter those of the others. These
-	 * could then share no entry of the commit when they are dropped, and the window would
-	 * end sooner.
-	 */
-	private boolean areTooMany(Set<Long> parties) {
-		return this.table.size() + parties.stream()
-			.map((digest) -> Objects.requireNonNull(this.inLedger.get(digest)).records().lastEntry().getValue())
-			.filter((last) -> last.polled().history().attempts() == 0)
-			.count() > capacity();
-	}
-
-	private int capacity() {
+	/** The number of backlogs up to which a party is deferred. */
+	int capacity() {
 		return (this.range.window().maxKeys() - entriesOfRules()) * 3 / 4;
 	}
 
-	/** A record that waits for its time is better off in the schedule topic. */
-	private static boolean waitsForItsTurn(Delivery delivery) {
-		DeliveryState state = delivery.state();
-		return state == DeliveryState.QUEUED || (state == DeliveryState.WAITING
-				&& delivery.waits().waitsUntil() == Delivery.NOT_KNOWN && !delivery.waits().awaitsResult());
-	}
-
 	/** Whether a record waits for its tenant, which may take hours. */
-	private static boolean isStalled(Delivery delivery) {
+	static boolean isStalled(Delivery delivery) {
 		return delivery.waits().isParkedFor(WaitReason.OUTAGE) || delivery.waits().isHeld();
 	}
 
-	private boolean hasSpaceFor(long digest, long waiting) {
-		int capacity = capacity();
-		OpenOffsets party = Objects.requireNonNull(this.inLedger.get(digest));
-		long ofFinished = Math.min(2L * party.ranges(), party.units(0, party.records().firstKey()));
-		return this.table.size() < capacity
-				&& waiting >= ((this.table.size() < capacity * 3 / 4) ? MIN_RECORDS : MANY_RECORDS)
-				&& ofFinished <= unitsOfDispatched();
+	/** The unfinished records that each party has in the ledger, by digest. */
+	public Map<Long, List<Delivery>> inLedger() {
+		return this.inLedger.unfinished();
 	}
 
-	/** The parties that have records in the ledger, by digest. */
-	public List<Long> inLedger() {
-		return List.copyOf(this.inLedger.keySet());
-	}
-
-	/** Defers one of them, if the table {@linkplain BacklogTable#mayDefer() may}. */
-	public void defer(long digest) {
-		OpenOffsets open = Objects.requireNonNull(this.inLedger.remove(digest));
+	/**
+	 * Defers one of them, unless its finished ranges need too much space. The table must
+	 * {@linkplain BacklogTable#mayDefer() allow} it.
+	 */
+	public boolean defer(long digest, List<Delivery> unfinished) {
+		OffsetRanges finished = this.inLedger.finished(digest, unfinished);
+		OpenOffsets open = new OpenOffsets(finished);
+		long first = unfinished.getFirst().offset();
+		if (open.units(0, first) > unitsOfDispatched()) {
+			return false;
+		}
+		unfinished.forEach(open::add);
 		PartyBacklog backlog = add(new PartyBacklog(this.table, this.rule, digest, open));
 		this.table.add(backlog);
-		open.records().values().forEach(this.range::removeFromLedger);
+		unfinished.forEach(this.range::removeFromLedger);
 		backlog.returnUntried(Math.min(backlog.measure(1), unitsOfDispatched()) / 2 + 1);
+		open.records().values().forEach((delivery) -> this.fromLedger.add(new Ended(delivery, backlog)));
 		this.range.ledger().advance();
+		return true;
 	}
 
 	/**
@@ -349,25 +283,21 @@ public final class DeferredParties {
 		for (Ended next = this.ended.poll(); next != null; next = this.ended.poll()) {
 			noteIfSettled(next);
 		}
+		this.fromLedger.removeIf(DeferredParties::noteIfSettled);
 		if (looksAtAll) {
-			this.all.forEach((backlog) -> backlog.inMemory()
-				.forEach((delivery) -> noteIfSettled(new Ended(delivery, backlog.digest(), backlog))));
+			this.all.forEach(
+					(backlog) -> backlog.inMemory().forEach((delivery) -> noteIfSettled(new Ended(delivery, backlog))));
 		}
 	}
 
-	private void noteIfSettled(Ended record) {
+	/** Returns whether the record has ended. */
+	private static boolean noteIfSettled(Ended record) {
 		Delivery delivery = record.delivery();
-		if (!delivery.isEnded() || delivery.state() == DeliveryState.RELEASED) {
-			return;
+		boolean isEnded = delivery.isEnded();
+		if (isEnded && delivery.state() != DeliveryState.RELEASED) {
+			record.backlog().settled(delivery);
 		}
-		PartyBacklog backlog = (record.backlog() != null) ? record.backlog() : this.deferred.get(record.digest());
-		OpenOffsets party = this.inLedger.get(record.digest());
-		if (backlog != null) {
-			backlog.settled(delivery);
-		}
-		else if (party != null && finishInLedger(party, delivery)) {
-			this.inLedger.remove(record.digest());
-		}
+		return isEnded;
 	}
 
 	/**
@@ -391,7 +321,7 @@ public final class DeferredParties {
 	private Delivery take(PartyBacklog backlog, ConsumerRecord<byte[], byte[]> record, RecordContext context,
 			long nowNanos) {
 		Delivery delivery = this.table.deliveryOf(record, context, nowNanos);
-		delivery.onEnd(() -> this.ended.add(new Ended(delivery, backlog.digest(), backlog)));
+		delivery.onEnd(() -> this.ended.add(new Ended(delivery, backlog)));
 		backlog.dispatched(delivery);
 		if (this.range.queues().own().getFirst().supersedes() && backlog.isOpenEnded() && PartyRule.isOriginal(record)
 				&& this.table.awaited.hasLater(backlog, delivery)) {
@@ -410,7 +340,9 @@ public final class DeferredParties {
 		double decay = Math.exp(-Math.max(0, nowNanos - this.sharedNanos) / NANOS_PER_SECOND);
 		this.sharedNanos = nowNanos;
 		List<PartyBacklog> modestFirst = new ArrayList<>(this.all);
-		modestFirst.forEach((backlog) -> backlog.measure(decay));
+		boolean isDue = nowNanos - this.measuredNanos >= MEASURE_NANOS || nowNanos - this.measuredNanos <= 0;
+		this.measuredNanos = isDue ? nowNanos : this.measuredNanos;
+		modestFirst.forEach((backlog) -> backlog.measureIf(isDue, decay));
 		countReserve();
 		if (this.range.suspects().exist()) {
 			modestFirst.forEach(PartyBacklog::wantAll);
@@ -603,7 +535,7 @@ public final class DeferredParties {
 		if (record != null && backlog != null) {
 			dispatch.admit(record, (context) -> {
 				Delivery delivery = this.table.deliveryOf(record, context, nowNanos);
-				delivery.onEnd(() -> this.ended.add(new Ended(delivery, backlog.digest(), backlog)));
+				delivery.onEnd(() -> this.ended.add(new Ended(delivery, backlog)));
 				backlog.open().add(delivery);
 				backlog.takenOutOfTurn();
 				request.action().accept(delivery);
@@ -617,12 +549,8 @@ public final class DeferredParties {
 	public record Request(long offset, Consumer<Delivery> action, CompletableFuture<Boolean> result) {
 	}
 
-	/**
-	 * A record that is settled or released.
-	 *
-	 * @param backlog null if its party was not deferred when it was polled
-	 */
-	private record Ended(Delivery delivery, long digest, @Nullable PartyBacklog backlog) {
+	/** A record that may be settled or released, and its backlog. */
+	private record Ended(Delivery delivery, PartyBacklog backlog) {
 	}
 
 }

@@ -29,6 +29,8 @@ public final class InheritedKeys implements Pass {
 
 	private long records;
 
+	private boolean hadLastTurn;
+
 	private @Nullable Long startNanos;
 
 	InheritedKeys(BacklogTable table) {
@@ -39,6 +41,14 @@ public final class InheritedKeys implements Pass {
 
 	public boolean areKnown() {
 		return this.table.awaited.unknownFrom() == Long.MAX_VALUE;
+	}
+
+	/**
+	 * Whether it goes next. The sweeps get every second turn, so that the parties run.
+	 */
+	public boolean takesTurn() {
+		this.hadLastTurn = !this.hadLastTurn && position() != OVER;
+		return this.hadLastTurn;
 	}
 
 	/** Skips the offsets at which no party has an unfinished record. */

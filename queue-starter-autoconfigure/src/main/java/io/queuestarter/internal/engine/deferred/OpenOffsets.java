@@ -58,11 +58,6 @@ final class OpenOffsets {
 		return Math.min(this.records.size() + further + 2L * this.finished.size(), (end - first) / (2 * Byte.SIZE) + 1);
 	}
 
-	/** Whether the records take most offsets from the first of them to the last. */
-	boolean isDense() {
-		return 2L * this.records.size() > this.records.lastKey() - this.records.firstKey();
-	}
-
 	/** Number of finished ranges. */
 	int ranges() {
 		return this.finished.size();

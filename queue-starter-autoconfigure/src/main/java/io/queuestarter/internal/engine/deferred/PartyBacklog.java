@@ -81,6 +81,9 @@ public final class PartyBacklog extends BacklogInLog {
 
 	private boolean isRunning;
 
+	/** Whether a record has been dispatched or has finished since it was measured. */
+	private boolean hasChanged = true;
+
 	private long runningBytes;
 
 	/** The content of its dispatched records that do not run. */
@@ -231,6 +234,7 @@ public final class PartyBacklog extends BacklogInLog {
 	/** Replaces the result of {@link #nextToDispatch} with its state. */
 	void dispatched(Delivery delivery) {
 		this.open.add(delivery);
+		this.hasChanged = true;
 		uncount(this.readAhead.remove());
 		show();
 	}
@@ -301,6 +305,7 @@ public final class PartyBacklog extends BacklogInLog {
 		if (this.open.remove(delivery)) {
 			finish(delivery.offset());
 			this.ended++;
+			this.hasChanged = true;
 			// A record that was only exchanged says nothing about the pace.
 			this.recentlyEnded += this.exchanged.contains(delivery) ? 0 : 1;
 			this.exchanges = (delivery.state() != DeliveryState.SETTLED) ? this.exchanges : 0;
@@ -320,6 +325,16 @@ public final class PartyBacklog extends BacklogInLog {
 		this.open.finish(offset, isAllRead ? this.range.ledger().next() : firstUndispatched());
 	}
 
+	/** Measures if a record has come or gone, or if a regular look is due. */
+	void measureIf(boolean isDue, double decay) {
+		if (isDue || this.hasChanged) {
+			measure(decay);
+		}
+		else {
+			this.recentlyEnded *= decay;
+		}
+	}
+
 	/**
 	 * Works out how many dispatched records would keep it busy: those that wait for a
 	 * later attempt, twice those that run or have just finished, and two more. So the
@@ -327,6 +342,7 @@ public final class PartyBacklog extends BacklogInLog {
 	 * @param decay the share of the recently finished records that still counts
 	 */
 	int measure(double decay) {
+		this.hasChanged = false;
 		int running = 0;
 		int delayed = 0;
 		int paused = 0;
@@ -335,17 +351,18 @@ public final class PartyBacklog extends BacklogInLog {
 		this.waitingBytes = 0;
 		for (Delivery delivery : this.open.records().values()) {
 			DeliveryState state = delivery.state();
-			isInPause |= isPaused(delivery);
+			WaitReason parked = delivery.waits().parkedFor();
+			isInPause |= isPause(parked);
 			if (state == DeliveryState.IN_FLIGHT || state == DeliveryState.COPYING || delivery.waits().awaitsResult()) {
 				running++;
 				this.runningBytes += RECORD_BYTES + (long) delivery.polled().size();
 				continue;
 			}
 			this.waitingBytes += (delivery.record() != null) ? delivery.polled().size() : 0;
-			if (isPausedAfterAttempt(delivery)) {
+			if (delivery.isBegun() && isPause(parked)) {
 				paused++;
 			}
-			else if (delivery.isBegun() || (!delivery.waits().isQueued() && !isPaused(delivery))) {
+			else if (delivery.isBegun() || ((state != DeliveryState.QUEUED || parked != null) && !isPause(parked))) {
 				delayed++;
 			}
 		}
@@ -382,12 +399,12 @@ public final class PartyBacklog extends BacklogInLog {
 				&& (isOutOfMemory || !fitsIntoCommit(firstUndispatched()));
 	}
 
-	private static boolean isPaused(Delivery delivery) {
-		return delivery.waits().isParkedFor(WaitReason.OUTAGE) || delivery.waits().isParkedFor(WaitReason.PAUSE);
+	private static boolean isPause(@Nullable WaitReason parked) {
+		return parked == WaitReason.OUTAGE || parked == WaitReason.PAUSE;
 	}
 
 	private static boolean isPausedAfterAttempt(Delivery delivery) {
-		return delivery.isBegun() && isPaused(delivery);
+		return delivery.isBegun() && isPause(delivery.waits().parkedFor());
 	}
 
 	@Override

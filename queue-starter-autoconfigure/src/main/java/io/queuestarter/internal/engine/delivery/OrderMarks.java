@@ -3,13 +3,16 @@ package io.queuestarter.internal.engine.delivery;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What decides about the place of a {@link Delivery} among the records of its key.
- * <em>Thread-safe</em>, except where a method says otherwise.
+ * What decides about the place of a {@link Delivery} among the records of its key or
+ * tenant. <em>Thread-safe</em>, except where a method says otherwise.
  */
 public final class OrderMarks {
 
 	/** Consumer thread only. */
 	private boolean isDeferrable;
+
+	/** Consumer thread only. */
+	private @Nullable Party party;
 
 	/** Volatile; set once. */
 	private volatile boolean isTurnChecked;
@@ -33,6 +36,15 @@ public final class OrderMarks {
 
 	public void setDeferrable(boolean isCovered) {
 		this.isDeferrable = isCovered;
+	}
+
+	/** Its party if that could be deferred, or null. Consumer thread only. */
+	public @Nullable Party party() {
+		return this.party;
+	}
+
+	public void setParty(Party party) {
+		this.party = party;
 	}
 
 	/** Whether it is a merged letter that was not superseded when its turn came. */
@@ -95,6 +107,15 @@ public final class OrderMarks {
 
 	public void setOutOfLine(boolean isOutOfLine) {
 		this.isOutOfLine = isOutOfLine;
+	}
+
+	/**
+	 * The tenant or lane of a record.
+	 *
+	 * @param digest its name in commits
+	 * @param previous the offset of its record before this one, or -1
+	 */
+	public record Party(long digest, long previous) {
 	}
 
 }

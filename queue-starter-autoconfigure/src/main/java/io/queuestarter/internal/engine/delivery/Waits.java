@@ -125,7 +125,7 @@ public final class Waits {
 	}
 
 	/** What it is parked for, outside the dispatcher or in a closed line; or null. */
-	private @Nullable WaitReason parkedFor() {
+	public @Nullable WaitReason parkedFor() {
 		if (state() == DeliveryState.WAITING) {
 			return this.reason;
 		}

@@ -469,6 +469,11 @@ public final class Dispatcher<T> {
 		return this.lock.withoutClaimed(this.counts.shown.buffered);
 	}
 
+	/** Whether so many tasks are buffered that the consumer need not add more. */
+	public boolean isAboveLowMark() {
+		return buffered() > this.counts.lowMark;
+	}
+
 	/**
 	 * Number of waiting tasks that count towards the separate buffer of the gaps of
 	 * {@code fresh-first}; may be slightly outdated.

@@ -8,7 +8,7 @@ package io.queuestarter.internal.engine.dispatch;
  */
 final class WaitingCounts {
 
-	private final int lowMark;
+	final int lowMark;
 
 	/** Tasks in all queues. */
 	private int all;

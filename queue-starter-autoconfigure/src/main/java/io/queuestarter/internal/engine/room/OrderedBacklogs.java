@@ -132,8 +132,7 @@ final class OrderedBacklogs {
 		int before = parties.all().size();
 		boolean mayDefer = this.mayDeferParties.getAsBoolean() && !this.lanes.getFirst().isPaused();
 		Supplier<Set<Object>> slow = SingletonSupplier.of(() -> slowTenants(range, nowNanos));
-		if (parties.deferWhile(
-				() -> mayDefer && (isShortOfMemory || range.window().isFull() || range.window().isNearlyFull()),
+		if (parties.deferWhile(() -> mayDefer && (isShortOfMemory || needsRoom(range)),
 				(last) -> isHeldBack(last) || slow.get().contains(tenantOf(last)))) {
 			LOGGER.info(
 					"Deferred {} held or slow tenant(s) of '{}', so that the others continue; their records wait in the topic",
@@ -145,6 +144,15 @@ final class OrderedBacklogs {
 		if (range.memory().queueBytes().overflowsReserve()) {
 			this.selector.dropStalled(parties.stalled());
 		}
+	}
+
+	/**
+	 * Whether its window is nearly full, or its buffer or that of the queue half full.
+	 */
+	private boolean needsRoom(PartitionRange range) {
+		return range.window().isFull() || range.window().isNearlyFull()
+				|| 2 * range.queues().buffered() > range.queues().own().getFirst().capacity()
+				|| this.lanes.getFirst().dispatcher().isAboveLowMark();
 	}
 
 	/** Whether the gate closes the line of a record for a reason that may last. */

@@ -135,7 +135,7 @@ final class PartitionCheck {
 			case TOO_MANY_PARTIES ->
 				"there are more than the about 100 that a partition can defer. It continues as they finish. Raise their rates, or end backlogs with the action dead-letter-tenant or skip-tenant. To prevent it, let each tenant's records go to one of many partitions";
 			case TOO_MANY_HELD_KEYS ->
-				"they have more keys than a quarter of the heap can remember, at 40 bytes each. The partition continues as they finish. Let them run, end backlogs with the action dead-letter-tenant or skip-tenant, or enlarge the heap";
+				"they have more keys than the process can remember: 1.6 million in a heap of 256 MB to 1 GB. The partition continues as they finish. Let them run, end backlogs with the action dead-letter-tenant or skip-tenant, or enlarge the heap";
 			case SHARED_KEYS ->
 				"other tenants have records with the same keys, which must wait for theirs. Let them run, or end backlogs with the action dead-letter-tenant or skip-tenant. To prevent it, include the tenant in the key";
 			case FINISHED_OUT_OF_TURN ->

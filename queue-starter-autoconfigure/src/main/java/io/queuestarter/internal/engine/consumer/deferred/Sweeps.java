@@ -88,10 +88,9 @@ public final class Sweeps implements RereadClient {
 		if (partition == null || table == null) {
 			return null;
 		}
-		if (table.inherited().position() != Pass.OVER) {
-			return table.inherited();
-		}
-		return this.intake.admitsAgain(partition) ? nextSweep(partition, table) : null;
+		Pass sweep = (!table.inherited().takesTurn() && this.intake.admitsAgain(partition))
+				? nextSweep(partition, table) : null;
+		return (sweep == null && table.inherited().position() != Pass.OVER) ? table.inherited() : sweep;
 	}
 
 	@Override

@@ -156,10 +156,11 @@ final class PartitionModel {
 		if (!table.mayDefer()) {
 			return;
 		}
-		List<Long> parties = table.parties().inLedger();
+		List<Map.Entry<Long, List<Delivery>>> parties = List.copyOf(table.parties().inLedger().entrySet());
 		int before = table.size();
 		if (!parties.isEmpty() && this.random.nextBoolean()) {
-			table.parties().defer(parties.get(number % parties.size()));
+			Map.Entry<Long, List<Delivery>> party = parties.get(number % parties.size());
+			table.parties().defer(party.getKey(), party.getValue());
 		}
 		else {
 			table.keys().defer(Set.of(digest));
