@@ -20,6 +20,7 @@ import io.queuestarter.internal.control.commands.TenantCommand;
 import io.queuestarter.internal.engine.ledger.DeferredKey;
 import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Effort;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -192,6 +193,25 @@ class HeldTenantsTests {
 		assertThat(held).allMatch((trip) -> trip.letter != null);
 		assertThat(IntStream.range(0, 4_000))
 			.allMatch((key) -> held.get(key).letter.offset() < held.get(key + 4_000).letter.offset());
+	}
+
+	@Test
+	@Variant(of = "sharedKeyWaitsForTheHeldTenantAndStopsNoOther")
+	void largeRecordsThatWaitForASharedKeyLeaveMemoryToTheTenantBeforeThem() {
+		start(tenants().with("buffer.max-size", "4MB"));
+		hold("pause", "held0");
+		send(BACKLOG, (number) -> "held0", (number) -> "order" + number);
+		IntStream.range(1, 40).forEach((number) -> hold("busy", "held" + number));
+		this.world.send(400, (trip, number) -> {
+			trip.tenant = "held" + number / 10;
+			trip.millis = 1_000;
+			trip.key = "order" + (BACKLOG - 1 - number);
+			trip.bytes = 900_000;
+		});
+		this.world.run(20_000);
+
+		release(1);
+		assertInOrder();
 	}
 
 	@Test

@@ -259,7 +259,8 @@ final class HeldKey {
 			.filter(isSpared.negate())
 			.toList()) {
 			DeliveryState state = record.state();
-			if (state == DeliveryState.RELEASED || state == DeliveryState.IN_FLIGHT || requested >= REFETCH_BYTES) {
+			if (state == DeliveryState.RELEASED || state == DeliveryState.IN_FLIGHT || record.waits().isOutOfTurn()
+					|| requested >= REFETCH_BYTES) {
 				break;
 			}
 			if (requested > 0 || record.polled().isDropped()) {

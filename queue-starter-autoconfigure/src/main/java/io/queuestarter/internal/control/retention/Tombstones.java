@@ -72,39 +72,33 @@ final class Tombstones {
 		Set<Long> inMemory = new HashSet<>();
 		waiting.records().forEach((record) -> inMemory.add(record.offset()));
 		Predicate<Tombstone> isUnfinished = (tombstone) -> tombstone.offset() >= firstUnread
-				|| inMemory.contains(tombstone.offset()) || isInBacklog(tombstone, waiting);
+				|| inMemory.contains(tombstone.offset())
+				|| waiting.records().mayHoldKey(tombstone.digest(), tombstone.offset());
 		this.unfinished.values().removeIf(isUnfinished.negate());
 		if (from >= to || this.unfinished.size() >= MAX_TOMBSTONES) {
 			return;
 		}
 		try (LetterScanner scanner = LetterScanner.openRecurring(this.queue.cluster())) {
 			Scan scan = scanner.scan(Map.of(this.partition, new LogSpan(from, to)), SCAN_TIME,
-					(read) -> !add(read.record(), waiting, isUnfinished)
+					(read) -> !add(read.record(), isUnfinished)
 							|| (read.offset() < firstUnread && this.unfinished.size() < MAX_TOMBSTONES));
 			this.searched = Objects.requireNonNull(scan.next().get(this.partition));
 			this.isBehind = scan.stoppedBy() == StoppedBy.TIMEOUT;
 		}
 	}
 
-	private boolean add(ConsumerRecord<byte[], byte[]> record, Waiting waiting, Predicate<Tombstone> isUnfinished) {
+	private boolean add(ConsumerRecord<byte[], byte[]> record, Predicate<Tombstone> isUnfinished) {
 		if (record.value() != null || record.key() == null) {
 			return false;
 		}
 		Tombstone tombstone = new Tombstone(record.offset(),
 				this.isByKey ? DeliveryOrder.keyOf(this.partition, record.key()) : this.partition,
-				Digests.ofKey(record.key()), waiting.records().partyOf(record));
+				Digests.ofKey(record.key()));
 		boolean isNeeded = isUnfinished.test(tombstone);
 		if (isNeeded) {
 			this.unfinished.put(record.offset(), tombstone);
 		}
 		return isNeeded;
-	}
-
-	private static boolean isInBacklog(Tombstone tombstone, Waiting waiting) {
-		BacklogStrategy.Backlog backlog = waiting.records().backlogOf(tombstone.digest());
-		return (backlog != null && backlog.from() <= tombstone.offset())
-				|| (tombstone.party() != null && tombstone.party().from() <= tombstone.offset()
-						&& waiting.records().hasBacklog(tombstone.orderKey(), tombstone.offset()));
 	}
 
 	/** Whether the last search ran out of time. */
@@ -123,14 +117,15 @@ final class Tombstones {
 		Map<@Nullable Object, Long> last = new HashMap<>();
 		for (Tombstone tombstone : old.values()) {
 			last.put(tombstone.orderKey(), tombstone.offset());
-			last.put(tombstone.party(), (tombstone.party() != null) ? tombstone.offset() : -1);
+			BacklogStrategy.Backlog backlog = waiting.records().backlogBefore(tombstone.digest(), tombstone.offset());
+			last.put(backlog, (backlog != null) ? tombstone.offset() : -1);
 		}
 		return (record) -> record.offset() <= Math.max(
 				last.getOrDefault(this.isByKey ? record.polled().orderKey() : this.partition, -1L),
 				last.getOrDefault(record.range().backlogs().partyOf(record), -1L));
 	}
 
-	private record Tombstone(long offset, Object orderKey, long digest, BacklogStrategy.@Nullable Backlog party) {
+	private record Tombstone(long offset, Object orderKey, long digest) {
 	}
 
 }

@@ -91,12 +91,12 @@ final class AwaitedBacklogs {
 
 	/** Whether a key may have a record in the log up to an offset. */
 	synchronized boolean mayBeInLog(long key, long offset) {
-		return this.unknownFrom <= offset || isKnownInLog(key, offset);
+		return this.unknownFrom <= offset || holding(key, offset) != null;
 	}
 
-	/** The same, by the offsets that have been read. */
-	synchronized boolean isKnownInLog(long key, long offset) {
-		return this.keys.findUpTo(key, offset) != null;
+	/** The backlog that may have it, by the offsets that have been read; or null. */
+	synchronized @Nullable BacklogInLog holding(long key, long offset) {
+		return (this.keys.findUpTo(key, offset) instanceof KeysInLog.Hit hit) ? hit.backlog() : null;
 	}
 
 	/** The last offset at which a key may have a record in the log, or -1. */
@@ -109,17 +109,12 @@ final class AwaitedBacklogs {
 		return this.keys.hasAfter(DeliveryOrder.digestOf(delivery), backlog, delivery.offset());
 	}
 
-	/** The backlog for which the records of a key wait here, or null. */
-	synchronized @Nullable BacklogInLog awaitedBy(long key) {
-		Line line = this.lines.get(key);
-		return (line != null && line.awaited != null) ? line.awaited.backlog() : null;
-	}
-
-	/** Whether a record of a key has ended while it waited here. */
+	/** Whether a record of a key has ended while it waited here, or is about to. */
 	synchronized boolean hasEnded(long key) {
 		Line line = this.lines.get(key);
 		return line != null && line.records.stream()
-			.anyMatch((held) -> held.delivery().order().isDeferrable() && held.delivery().isEnded());
+			.anyMatch((held) -> held.delivery().order().isDeferrable()
+					&& held.delivery().state() != DeliveryState.WAITING);
 	}
 
 	/**
@@ -263,13 +258,18 @@ final class AwaitedBacklogs {
 			if (line.awaited != null || this.unknownFrom <= offset) {
 				return false;
 			}
-			Delivery delivery = line.records.removeFirst().delivery();
-			this.waiting = waiting() - 1;
+			Delivery delivery = line.records.first().delivery();
 			if (delivery.waits().waitedFor(WaitReason.KEY)
 					&& delivery.move(DeliveryState.WAITING, DeliveryState.QUEUED)) {
 				delivery.order().setOutOfLine(false);
 				Objects.requireNonNull(delivery.queue()).resubmit(delivery);
 			}
+			else if (delivery.order().isOutOfLine() && !delivery.isEnded() && !this.isClosed) {
+				// Its letter is being written, and it may still have to run.
+				return false;
+			}
+			line.records.removeFirst();
+			this.waiting = waiting() - 1;
 		}
 		return line.records.isEmpty();
 	}

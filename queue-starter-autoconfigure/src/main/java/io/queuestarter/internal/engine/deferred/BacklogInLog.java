@@ -3,7 +3,6 @@ package io.queuestarter.internal.engine.deferred;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
 import io.queuestarter.internal.engine.delivery.range.LostRecords;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
@@ -206,11 +205,6 @@ public abstract sealed class BacklogInLog implements BacklogStrategy.Backlog per
 	/** That offset, or a very high one if it knows of no such record. Thread-safe. */
 	long firstInLog() {
 		return this.firstInLog;
-	}
-
-	/** Whether a record waits for an earlier one of its key that is in the log. */
-	static boolean waitsOutOfLine(@Nullable Delivery delivery) {
-		return delivery != null && delivery.waits().isParkedFor(WaitReason.KEY);
 	}
 
 	/** Notes that the log has no further record of it before an offset. */

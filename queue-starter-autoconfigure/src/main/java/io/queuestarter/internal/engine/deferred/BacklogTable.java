@@ -13,9 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
-import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
 import io.queuestarter.internal.engine.delivery.range.DeferralObstacle;
 import io.queuestarter.internal.engine.delivery.range.LostRecords;
@@ -80,6 +78,10 @@ public final class BacklogTable implements BacklogStrategy {
 		stored
 			.forEach((entry) -> add((entry.party() != null) ? this.parties.restore(entry) : this.keys.restore(entry)));
 		this.inherited = new InheritedKeys(this);
+	}
+
+	public boolean isOrdered() {
+		return this.isOrdered;
 	}
 
 	public DeferredKeys keys() {
@@ -321,8 +323,9 @@ public final class BacklogTable implements BacklogStrategy {
 	}
 
 	/**
-	 * A key may have records in the ledger and in a party. No record starts while both
-	 * are read, or a later one could seem finished before an earlier one.
+	 * A key may have records in the ledger and in a party. Both are read until they
+	 * agree, or a later one could seem finished before an earlier one. That ends soon,
+	 * because no record starts meanwhile.
 	 */
 	@Override
 	public Progress addTo(Supplier<Progress> ofLedger) {
@@ -330,8 +333,11 @@ public final class BacklogTable implements BacklogStrategy {
 			return withBacklogs(ofLedger.get());
 		}
 		return this.range.queues().own().getFirst().whileNoneStarts(() -> {
-			this.parties.noteEnded(true);
-			return withBacklogs(ofLedger.get());
+			Progress progress = ofLedger.get();
+			while (this.parties.noteEnded(true)) {
+				progress = ofLedger.get();
+			}
+			return withBacklogs(progress);
 		});
 	}
 
@@ -385,7 +391,7 @@ public final class BacklogTable implements BacklogStrategy {
 	@Override
 	public boolean mayHold(ConsumerRecord<byte[], byte[]> record) {
 		Backlog ofKey = (this.isOrdered && from() <= record.offset()) ? find(Digests.ofKey(record.key())) : null;
-		return (ofKey != null && ofKey.from() <= record.offset()) || partyOf(record) != null;
+		return (ofKey != null && ofKey.from() <= record.offset()) || this.parties.of(record) != null;
 	}
 
 	@Override
@@ -400,14 +406,8 @@ public final class BacklogTable implements BacklogStrategy {
 	}
 
 	@Override
-	public @Nullable Backlog partyOf(ConsumerRecord<byte[], byte[]> record) {
-		return this.parties.of(record);
-	}
-
-	@Override
-	public @Nullable Backlog awaitedBy(Delivery delivery) {
-		return (this.awaited.waiting() > 0 && delivery.waits().isParkedFor(WaitReason.KEY))
-				? this.awaited.awaitedBy(DeliveryOrder.digestOf(delivery)) : null;
+	public @Nullable Backlog holding(long digest, long lastOffset) {
+		return this.awaited.holding(digest, lastOffset);
 	}
 
 	@Override

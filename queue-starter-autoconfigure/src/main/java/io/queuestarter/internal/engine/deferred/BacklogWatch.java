@@ -128,7 +128,7 @@ public final class BacklogWatch {
 		public boolean isFailing() {
 			Delivery first = first();
 			return first.hasFailed() || first.waits().isHeld() || first.waits().isParkedFor(WaitReason.OUTAGE)
-					|| BacklogInLog.waitsOutOfLine(first) || first.waits().isParkedFor(WaitReason.CALL)
+					|| first.waits().isOutOfTurn() || first.waits().isParkedFor(WaitReason.CALL)
 					|| first.waits().isParkedFor(WaitReason.RETRY_AFTER);
 		}
 

@@ -135,7 +135,7 @@ public final class DeferredBacklog extends BacklogInLog {
 
 	@Override
 	boolean hasTurn(long offset) {
-		return mayHold(offset) && !waitsOutOfLine(first());
+		return mayHold(offset) && !(first() instanceof Delivery first && first.waits().isOutOfTurn());
 	}
 
 	@Override

@@ -106,6 +106,9 @@ public final class DeferredParties {
 
 	private long measuredNanos;
 
+	/** A number that grows with each settled record. */
+	private long noted;
+
 	private boolean isClosed;
 
 	private boolean hasRefused;
@@ -278,24 +281,28 @@ public final class DeferredParties {
 	/**
 	 * Applies the ends of records.
 	 * @param looksAtAll whether to include those that their workers have yet to report
+	 * @return whether any has ended since the last call
 	 */
-	void noteEnded(boolean looksAtAll) {
+	boolean noteEnded(boolean looksAtAll) {
+		long before = this.noted;
 		for (Ended next = this.ended.poll(); next != null; next = this.ended.poll()) {
 			noteIfSettled(next);
 		}
-		this.fromLedger.removeIf(DeferredParties::noteIfSettled);
+		this.fromLedger.removeIf(this::noteIfSettled);
 		if (looksAtAll) {
 			this.all.forEach(
 					(backlog) -> backlog.inMemory().forEach((delivery) -> noteIfSettled(new Ended(delivery, backlog))));
 		}
+		return this.noted > before;
 	}
 
 	/** Returns whether the record has ended. */
-	private static boolean noteIfSettled(Ended record) {
+	private boolean noteIfSettled(Ended record) {
 		Delivery delivery = record.delivery();
 		boolean isEnded = delivery.isEnded();
 		if (isEnded && delivery.state() != DeliveryState.RELEASED) {
 			record.backlog().settled(delivery);
+			this.noted++;
 		}
 		return isEnded;
 	}

@@ -94,7 +94,7 @@ public final class InheritedKeys implements Pass {
 		}
 		else if (this.table.parties().hasFinished(digest, record.offset())) {
 			long key = Digests.ofKey(record.key());
-			if (this.table.awaited.isKnownInLog(key, record.offset())) {
+			if (this.table.awaited.holding(key, record.offset()) != null) {
 				this.table.keys().obstacles().noteOutOfTurn(key, record.offset());
 			}
 		}

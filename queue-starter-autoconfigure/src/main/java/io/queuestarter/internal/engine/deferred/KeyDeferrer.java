@@ -128,7 +128,7 @@ public final class KeyDeferrer {
 		for (Collection<Delivery> crowd : table.parties().crowds()) {
 			for (List<Delivery> records : PartyBacklog.byKey(crowd)) {
 				Delivery first = records.getFirst();
-				boolean isInTheWay = first.hasFailed() || BacklogInLog.waitsOutOfLine(first)
+				boolean isInTheWay = first.hasFailed() || first.waits().isOutOfTurn()
 						|| 2 * records.size() > crowd.size();
 				if (isInTheWay && records.size() >= MIN_RECORDS && chosen.size() < room
 						&& !first.waits().isParkedFor(WaitReason.OUTAGE)

@@ -161,7 +161,7 @@ public final class PartyBacklog extends BacklogInLog {
 	@Override
 	boolean hasTurn(long offset) {
 		Delivery delivery = this.open.records().get(offset);
-		return delivery != null && !(this.table.isOrdered && (waitsOutOfLine(delivery) || isFollower(delivery)));
+		return delivery != null && !(this.table.isOrdered && (delivery.waits().isOutOfTurn() || isFollower(delivery)));
 	}
 
 	private static boolean isFollower(Delivery delivery) {

@@ -225,6 +225,13 @@ public final class Waits {
 		return last != null && !last.hold().hasLaterWork();
 	}
 
+	/**
+	 * Whether an earlier record of its key is in the log, so that it must not end yet.
+	 */
+	public boolean isOutOfTurn() {
+		return isParkedFor(WaitReason.KEY) && this.delivery.order().isDeferrable();
+	}
+
 	/** Whether it waits in memory for its scheduled time. */
 	public boolean awaitsSchedule() {
 		return isParkedFor(WaitReason.SCHEDULE);

@@ -8,7 +8,6 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
-import io.queuestarter.internal.engine.delivery.WaitReason;
 
 /**
  * Records that must end one after the other, such as those of a key. <em>Not
@@ -42,9 +41,8 @@ final class EndingLine {
 	boolean endRecords(Queue queue, Predicate<Delivery> mayBeCovered) {
 		boolean hasMoved = false;
 		for (Delivery first = first(); first != null; first = first()) {
-			// An earlier record of its key may be in the log.
-			boolean hasTurn = !first.order().isDeferrable() || !first.waits().isParkedFor(WaitReason.KEY);
-			if (hasTurn && !first.isEnded() && !first.waits().isWithFormerOwner() && mayBeCovered.test(first)) {
+			if (!first.waits().isOutOfTurn() && !first.isEnded() && !first.waits().isWithFormerOwner()
+					&& mayBeCovered.test(first)) {
 				queue.engines().get(first.context().index()).keyDirectives().endIfCovered(first);
 			}
 			if (!first.isEnded()) {

@@ -15,6 +15,7 @@ import io.queuestarter.internal.engine.admission.KeyDirective;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 
 /**
  * How far this instance has carried out a {@link KeyDirective}. A lane ends a covered
@@ -93,7 +94,7 @@ public final class KeyEnding {
 	private boolean isRead(PartitionView view, OpenRecords records) {
 		long last = this.directive.lastOffset();
 		return (view.isPolled(last) || records.hasRead(last) || (view.end() >= 0 && view.unfinished() == 0))
-				&& !records.hasBacklog(this.directive.orderKey(), last);
+				&& !records.mayHoldKey(DeliveryOrder.digestOfKey(this.directive.orderKey()), last);
 	}
 
 	/**

@@ -143,6 +143,9 @@ final class OrderedBacklogs {
 		}
 		if (range.memory().queueBytes().overflowsReserve()) {
 			this.selector.dropStalled(parties.stalled());
+			// They would keep the memory that the records before them need.
+			this.selector.dropStalled(
+					BacklogWatch.recordsOf(range, (each) -> each.waits().isOutOfTurn() && !each.polled().isDropped()));
 		}
 	}
 

@@ -1,7 +1,6 @@
 package io.queuestarter.internal.engine.room;
 
 import java.util.Map;
-import java.util.Objects;
 
 import org.apache.kafka.common.TopicPartition;
 
@@ -45,8 +44,8 @@ record StayInLog(Blockers blockers, RefetchSelector selector, boolean hasLanes,
 
 	@Override
 	public boolean holdOr(Delivery delivery, Runnable enter) {
-		return Objects.<BacklogStrategy>requireNonNullElse(this.sources.get(delivery.source()), NONE)
-			.holdOr(delivery, enter);
+		BacklogTable table = this.sources.get(delivery.source());
+		return ((table != null && table.isOrdered()) ? table : NONE).holdOr(delivery, enter);
 	}
 
 }

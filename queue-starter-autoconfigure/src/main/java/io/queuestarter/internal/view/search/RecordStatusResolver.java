@@ -100,8 +100,7 @@ final class RecordStatusResolver {
 		}
 		if (isInBacklog && offset >= status.listedTo() && status.isPolled(offset)) {
 			return new RecordStatus(State.WAITING,
-					this.queue.settings().properties().isOrdered() ? WaitReason.KEY : WaitReason.TENANT, null, instance,
-					null);
+					hasDeferredKey(partition, record) ? WaitReason.KEY : WaitReason.TENANT, null, instance, null);
 		}
 		return (offset < status.listedTo()) ? null
 				: statusOfUnlisted(record, status.isPolled(offset) ? State.UNFINISHED : State.NOT_READ, instance);
@@ -118,8 +117,12 @@ final class RecordStatusResolver {
 	 */
 	private boolean isInBacklog(TopicPartition partition, ConsumerRecord<byte[], byte[]> record) {
 		AckedSet progress = progressOf(partition);
-		return progress.hasBacklogs() && (PartyRule.isCovered(progress, record)
-				|| (!Schedule.hasHeader(record) && progress.covers(Digests.ofKey(record.key()), record.offset())));
+		return progress.hasBacklogs() && (PartyRule.isCovered(progress, record) || hasDeferredKey(partition, record));
+	}
+
+	private boolean hasDeferredKey(TopicPartition partition, ConsumerRecord<byte[], byte[]> record) {
+		return !Schedule.hasHeader(record)
+				&& progressOf(partition).covers(Digests.ofKey(record.key()), record.offset());
 	}
 
 	private AckedSet progressOf(TopicPartition partition) {

@@ -77,6 +77,21 @@ class DeferredPartiesTextTests {
 		assertThat(AckedSetCodec.decode(WATERMARK, text.replace("qs8", "qs7"))).isEmpty();
 	}
 
+	@Test
+	void orderedTextThatDoesNotFitReopensAllOffsetsFromOneOn() {
+		OffsetRanges.Builder scattered = new OffsetRanges.Builder();
+		LongStream.range(1, 2_000)
+			.forEach((number) -> scattered.add(WATERMARK + 300 * number, WATERMARK + 300 * number));
+		DeferredKey party = new DeferredKey(1, WATERMARK, 9,
+				new DeferredKey.Party(List.of("tenant"), scattered.build(), Long.MAX_VALUE, true));
+		AckedSet set = progress(List.of(party, new DeferredKey(2, FRONT - 5, 3)));
+
+		AckedSet read = AckedSetCodec.decode(WATERMARK, encode(set, AckedSetCodec.MAX_LENGTH).text()).orElseThrow();
+
+		assertThat(read.settled().end()).isBetween(WATERMARK + 300 * 400, WATERMARK + 300 * 2_000);
+		assertThat(read.deferred()).isEqualTo(set.below(read.settled().end()).deferred());
+	}
+
 	private static DeferredKey draw(int digest, SplittableRandom random) {
 		long from = (digest == 0) ? WATERMARK : WATERMARK + random.nextInt(100_000);
 		OffsetRanges.Builder finished = new OffsetRanges.Builder();

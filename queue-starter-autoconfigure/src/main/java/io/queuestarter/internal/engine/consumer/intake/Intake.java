@@ -29,6 +29,7 @@ import io.queuestarter.internal.engine.delivery.range.RangeSplit;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.ledger.CopyMark;
+import io.queuestarter.internal.engine.ledger.PartitionLedger;
 import io.queuestarter.internal.engine.ledger.PauseMark;
 import io.queuestarter.internal.engine.room.BacklogStrategies;
 
@@ -278,7 +279,11 @@ public final class Intake {
 	 */
 	private OwnedPartition beginBelow(OwnedPartition old, long offset) {
 		old.ranges().advance();
-		OwnedPartition owned = begin(old.id(), old.ranges().progress().below(offset), null, old.incarnation());
+		// Only reading a restored offset shows whether an earlier truncation has replaced
+		// its record, and the restart forgets the leader epoch that tells.
+		PartitionLedger<?> ledger = old.ranges().last().ledger();
+		long end = (ledger.restoredRangesAhead() > 0) ? Math.min(offset, ledger.next()) : offset;
+		OwnedPartition owned = begin(old.id(), old.ranges().progress().below(end), null, old.incarnation());
 		boolean isPaused = old.ranges().last().queues().isPaused();
 		owned.ranges().all().forEach((range) -> range.queues().pause(isPaused));
 		return owned;

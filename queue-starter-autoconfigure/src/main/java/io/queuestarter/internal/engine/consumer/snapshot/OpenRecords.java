@@ -18,7 +18,6 @@ import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
 import io.queuestarter.internal.engine.consumer.intake.RangeReader;
 import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
@@ -146,9 +145,8 @@ public final class OpenRecords {
 	}
 
 	/** Whether records of a key up to an offset may wait in the log. */
-	public boolean hasBacklog(Object orderKey, long lastOffset) {
-		return backlogsFrom() <= lastOffset
-				&& this.ranges.backlogs().mayHoldKey(DeliveryOrder.digestOfKey(orderKey), lastOffset);
+	public boolean mayHoldKey(long digest, long lastOffset) {
+		return backlogsFrom() <= lastOffset && this.ranges.backlogs().mayHoldKey(digest, lastOffset);
 	}
 
 	/**
@@ -181,9 +179,9 @@ public final class OpenRecords {
 		return this.ranges.backlogs().all();
 	}
 
-	/** The backlog of a tenant or lane that may have a record, or null. */
-	public BacklogStrategy.@Nullable Backlog partyOf(ConsumerRecord<byte[], byte[]> record) {
-		return this.ranges.backlogs().partyOf(record);
+	/** A backlog that has a record of a key up to an offset in the log, or null. */
+	public BacklogStrategy.@Nullable Backlog backlogBefore(long digest, long lastOffset) {
+		return this.ranges.backlogs().holding(digest, lastOffset);
 	}
 
 	/** The backlog of a key if that has left the window, or null. */

@@ -185,15 +185,11 @@ public interface BacklogStrategy {
 		return false;
 	}
 
-	/** The backlog of a tenant or lane that may have a record, or null. Thread-safe. */
-	default @Nullable Backlog partyOf(ConsumerRecord<byte[], byte[]> record) {
-		return null;
-	}
-
 	/**
-	 * The backlog whose earlier record of its key a record awaits, or null. Thread-safe.
+	 * A backlog that has a record of a key up to an offset in the log, or null.
+	 * Thread-safe.
 	 */
-	default @Nullable Backlog awaitedBy(Delivery delivery) {
+	default @Nullable Backlog holding(long digest, long lastOffset) {
 		return null;
 	}
 

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
@@ -92,7 +93,8 @@ public final class TenantStatuses {
 				tally.add(delivery);
 				// A record that waits for another tenant's record of its key counts for
 				// that.
-				BacklogStrategy.Backlog awaited = delivery.range().backlogs().awaitedBy(delivery);
+				BacklogStrategy.Backlog awaited = delivery.waits().isOutOfTurn()
+						? records.backlogBefore(DeliveryOrder.digestOf(delivery), delivery.offset()) : null;
 				Delivery cause = (awaited != null) ? awaited.first() : null;
 				inWindow.merge(Objects.requireNonNullElse((cause != null) ? tallyOf(cause) : null, tally),
 						delivery.isInBacklog() ? 0 : 1, Integer::sum);

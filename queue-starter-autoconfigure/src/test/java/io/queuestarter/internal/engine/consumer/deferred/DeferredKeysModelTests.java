@@ -2,6 +2,7 @@ package io.queuestarter.internal.engine.consumer.deferred;
 
 import java.util.stream.IntStream;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -29,6 +30,14 @@ class DeferredKeysModelTests {
 	@EnumSource
 	void faultAfterEveryStepWithTenantsThatShareKeys(PartitionModel.Fault fault) {
 		check(fault, true);
+	}
+
+	/**
+	 * The second comes while the partition's reader holds records from after the first.
+	 */
+	@Test
+	void twoTruncationsBeforeTheRestoredOffsetsAreReadLoseNothing() {
+		assertThat(run(1_184, 27, PartitionModel.Fault.TRUNCATION_AND_CRASH, true)).isPositive();
 	}
 
 	private static void check(PartitionModel.Fault fault, boolean hasTenants) {
