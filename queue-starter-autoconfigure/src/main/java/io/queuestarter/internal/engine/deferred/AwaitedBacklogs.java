@@ -18,7 +18,6 @@ import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.PolledRecord;
 import io.queuestarter.internal.engine.delivery.WaitReason;
-import io.queuestarter.internal.view.search.Hit;
 
 /**
  * Keeps the order of keys beside the backlogs of an ordered partition, by one rule: a

@@ -148,8 +148,10 @@ public final class BacklogTable implements BacklogStrategy {
 	public List<BacklogInLog> covering(ConsumerRecord<byte[], byte[]> record) {
 		BacklogInLog party = this.parties.covering(record);
 		BacklogInLog key = this.keys.covering(record);
-		return (party == null) ? (key == null) ? List.of() : List.of(key)
-				: (key == null) ? List.of(party) : List.of(party, key);
+		if (party == null) {
+			return (key != null) ? List.of(key) : List.of();
+		}
+		return (key != null) ? List.of(party, key) : List.of(party);
 	}
 
 	/** Whether a backlog may take a further record into memory. */

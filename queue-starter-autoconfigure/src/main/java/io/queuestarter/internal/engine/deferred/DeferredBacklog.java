@@ -9,7 +9,6 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.ledger.DeferredKey;
-import io.queuestarter.internal.view.search.Hit;
 
 /**
  * The unfinished records of one {@link DeferredKey deferred key}. <em>Consumer thread
