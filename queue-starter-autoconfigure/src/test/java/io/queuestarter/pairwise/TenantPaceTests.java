@@ -165,7 +165,7 @@ class TenantPaceTests {
 	}
 
 	@Test
-	void keysOfAHeldTenantAreDeferred() {
+	void heldTenantIsDeferredWhenTheMemoryIsFull() {
 		this.rates.put("held", 0);
 		start(withBean().with("ordering", "key").with("buffer.max-size", "500KB"));
 		this.world.send(2_000, (trip, number) -> {
@@ -176,7 +176,7 @@ class TenantPaceTests {
 		List<Trip> healthy = this.world.send(20, (trip, number) -> trip.key = "card" + number);
 		this.world.run(5_000);
 		assertThat(healthy).allMatch(Trip::isFinished);
-		assertThat(Ledgers.deferred(this.world)).hasSize(4);
+		assertThat(Ledgers.deferred(this.world)).singleElement().extracting("records").isEqualTo(2_000L);
 		this.world.kill(this.world.instances.get(0));
 		this.world.run(30_000);
 		assertThat(crashMark()).isEqualTo(CrashMark.NONE);
