@@ -9,16 +9,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.ledger.Digests;
-import io.queuestarter.internal.engine.reread.Pass;
 
 /**
- * The pass by which a new owner of an ordered partition learns the keys of the deferred
- * parties, which no commit has room for. No new record is admitted until it has ended.
- * <em>Consumer thread only.</em>
+ * The reading by which a new owner of an ordered partition learns the keys of the
+ * deferred parties, which no commit has room for. No new record is admitted until it has
+ * ended. <em>Consumer thread only.</em>
  */
-public final class InheritedKeys implements Pass {
+public final class InheritedKeys {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(InheritedKeys.class);
 
@@ -47,7 +45,7 @@ public final class InheritedKeys implements Pass {
 	 * Whether it goes next. The sweeps get every second turn, so that the parties run.
 	 */
 	public boolean takesTurn() {
-		this.hadLastTurn = !this.hadLastTurn && position() != OVER;
+		this.hadLastTurn = !this.hadLastTurn && wantsRecords();
 		return this.hadLastTurn;
 	}
 
@@ -61,19 +59,20 @@ public final class InheritedKeys implements Pass {
 			.orElse(this.end), this.end);
 	}
 
-	@Override
-	public PartitionRange range() {
-		return this.table.range;
+	/**
+	 * Whether it reads on. While no further key fits, the parties run what it has read.
+	 */
+	public boolean wantsRecords() {
+		return !areKnown() && !this.table.awaited.isFull();
 	}
 
-	/** While no further key fits, the parties can run what lies before the position. */
-	@Override
+	/** The offset from which it needs the log. */
 	public long position() {
-		return (areKnown() || this.table.awaited.isFull()) ? OVER : this.table.awaited.unknownFrom();
+		return this.table.awaited.unknownFrom();
 	}
 
-	@Override
-	public void read(long from, Deque<ConsumerRecord<byte[], byte[]>> polled, long polledEnd, long nowNanos) {
+	/** Takes records from the head of those that the log has before an offset. */
+	public void read(Deque<ConsumerRecord<byte[], byte[]>> polled, long polledEnd, long nowNanos) {
 		this.startNanos = Objects.requireNonNullElse(this.startNanos, nowNanos);
 		while (!polled.isEmpty() && polled.element().offset() < this.end && !this.table.awaited.isFull()) {
 			note(polled.remove());
@@ -81,7 +80,8 @@ public final class InheritedKeys implements Pass {
 		continueAt(polled.isEmpty() ? polledEnd : polled.element().offset());
 		if (areKnown()) {
 			LOGGER.info("Read {} records of '{}' in {} ms to learn the keys of its deferred tenants; it continues now",
-					this.records, range().partition(), TimeUnit.NANOSECONDS.toMillis(nowNanos - this.startNanos));
+					this.records, this.table.range.partition(),
+					TimeUnit.NANOSECONDS.toMillis(nowNanos - this.startNanos));
 		}
 	}
 
@@ -98,11 +98,6 @@ public final class InheritedKeys implements Pass {
 				this.table.keys().obstacles().noteOutOfTurn(key, record.offset());
 			}
 		}
-	}
-
-	/** The sweeps count the loss. */
-	@Override
-	public void deleted(long from, long logStart) {
 	}
 
 }

@@ -90,7 +90,8 @@ public final class Sweeps implements RereadClient {
 		}
 		Pass sweep = (!table.inherited().takesTurn() && this.intake.admitsAgain(partition))
 				? nextSweep(partition, table) : null;
-		return (sweep == null && table.inherited().position() != Pass.OVER) ? table.inherited() : sweep;
+		return (sweep == null && table.inherited().wantsRecords())
+				? new InheritedKeysPass(partition.reader().range(), table.inherited()) : sweep;
 	}
 
 	@Override
