@@ -278,7 +278,8 @@ public final class BacklogTable implements BacklogStrategy {
 		if (!this.isOrdered) {
 			return this.ofOthers.holdOr(delivery, enter);
 		}
-		if (!isEmpty() && delivery.polled().orderKey() != null) {
+		// A record whose letter is being written can outlast the last backlog.
+		if ((!isEmpty() || this.awaited.waiting() > 0) && delivery.polled().orderKey() != null) {
 			return this.awaited.holdOr(delivery, enter);
 		}
 		enter.run();
