@@ -360,8 +360,9 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		/**
 		 * Failing or busy keys have stopped their partition, because they cannot be
 		 * <a href="concepts/order.md#a-failing-or-busy-key">deferred</a>. Usually there
-		 * are more than 64. In a side partition, it means more than about 100 slow or
-		 * held tenants.
+		 * are more than 64. Or <a href="concepts/order.md#a-held-or-slow-tenant">held
+		 * tenants</a> have stopped it, because there are more than about 100, or others
+		 * share their keys.
 		 * <p>
 		 * The finding names the reason and the cure.
 		 */
