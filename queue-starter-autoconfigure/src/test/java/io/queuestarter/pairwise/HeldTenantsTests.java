@@ -133,6 +133,30 @@ class HeldTenantsTests {
 	}
 
 	@Test
+	void keyWaitsForALetterThatOutlastsTheLastBacklog() {
+		start(tenants());
+		hold("pause", "held0");
+		List<Trip> held = send(BACKLOG, (number) -> "held0",
+				(number) -> (number == BACKLOG / 2) ? "shared" : "order" + number);
+		Trip ended = send(1, (number) -> "up", (number) -> "shared").getFirst();
+		millisForOthers();
+		this.world.kafka.withholdsAnswers = (topic) -> topic.endsWith("-dlq");
+		this.world.operator.command(Command.Action.DEAD_LETTER, ended);
+		this.world.operator.resumeTenant("held0");
+		Ledgers.await(this.world, held, Shop.MINUTE + BACKLOG);
+		this.world.run(1_000);
+		assertThat(parties()).isEmpty();
+
+		Trip later = send(1, (number) -> "up", (number) -> "shared").getFirst();
+		this.world.run(2_000);
+		assertThat(later.starts).isEmpty();
+
+		this.world.kafka.withholdsAnswers = (topic) -> false;
+		release(0);
+		assertThat(later.successes).isOne();
+	}
+
+	@Test
 	void manySharedKeysStopThePartitionAndAreNamed() {
 		start(tenants().withReports());
 		hold("pause", "held0");
