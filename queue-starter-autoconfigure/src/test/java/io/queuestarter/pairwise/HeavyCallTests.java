@@ -143,17 +143,52 @@ class HeavyCallTests {
 		assertThat(owner().heap.requests).isEqualTo(requests);
 	}
 
-	@Test
-	void cacheThatFillsDuringTheSearchDoesNotKeepTheLimitLow() {
+	@ParameterizedTest
+	@Cases(value = "250", variants = { "280", "330" })
+	void cacheThatFillsDuringTheSearchDoesNotKeepTheLimitLow(int cacheMb) {
 		killTwice(60, 20);
 		this.world.runUntil(MINUTE, () -> owner().queue.figures().inFlight() > 10);
 
-		owner().heap.allocate(330 * FakeHeap.MB);
+		owner().heap.allocate(cacheMb * FakeHeap.MB);
 		owner().heap.collect();
 		this.world.runUntil(2 * MINUTE, () -> owner().queue.figures().inFlight() == 250);
 
 		assertThat(owner().queue.figures().inFlight()).isEqualTo(250);
 		assertThat(findings()).isEmpty();
+	}
+
+	@Test
+	void limitKeepsRisingBesideACacheThatTakesNearlyHalfOfTheRoom() {
+		killTwice(60, 20);
+		this.world.runUntil(MINUTE, () -> owner().queue.figures().inFlight() > 10);
+		owner().heap.allocate(220 * FakeHeap.MB);
+		owner().heap.collect();
+		this.world.run(10_000);
+		int slots = advisedSlots();
+
+		this.world.runUntil(3 * MINUTE, () -> advisedSlots() >= slots + 2);
+	}
+
+	@Test
+	void cacheAfterOneCrashCausesFewCollectionsAndNoLimit() {
+		start(new Setup());
+		this.world.send(2, heavy(0, 3_000));
+		this.world.run(1_000);
+		this.world.kill(owner());
+		this.world.finish(MINUTE);
+		this.world.send(1, heavy(0, 100));
+		this.world.finish(MINUTE);
+		owner().heap.allocate(170 * FakeHeap.MB);
+		owner().heap.collect();
+
+		for (int second = 0; second < 60; second++) {
+			this.world.send(5, heavy(0, 100));
+			this.world.run(1_000);
+		}
+		assertThat(owner().heap.requests).isLessThan(5);
+
+		this.world.send(1_000, heavy(0, 1_000));
+		this.world.runUntil(2_000, () -> owner().queue.figures().inFlight() == 250);
 	}
 
 	@Test

@@ -199,14 +199,36 @@ final class HeapLimit {
 			this.fittingTasks = 0;
 		}
 		else {
-			// Calls that hold their memory briefly coincide more in some rounds than in
-			// others.
-			double most = (this.fittingTasks > 0) ? Math.ceil(this.fittingTasks * SMALL_STEP) : Integer.MAX_VALUE;
-			this.tasks = (int) Math.max(1, Math.min(most, Math.rint(ended.mostTasks * AIMED_LOAD / ended.load)));
-			// A lane that wants no more slots may just be the neighbour of a heavy one.
-			this.fittingTasks = ended.hasBacklog ? this.tasks : this.fittingTasks;
-			this.provenTasks = (ended.hasBacklog && ended.load <= HIGH_LOAD) ? this.tasks : 0;
+			approachAim(ended, ended.mostTasks * AIMED_LOAD / ended.load);
 		}
+	}
+
+	/**
+	 * The limit changes by one at least. Otherwise a load that is not the tasks' own
+	 * could hold it for ever.
+	 */
+	private void approachAim(Round ended, double scaled) {
+		if (ended.load > AIMED_LOAD) {
+			fit(ended, (int) scaled);
+			this.provenTasks = (ended.load <= HIGH_LOAD) ? Math.min(this.provenTasks, this.tasks) : 0;
+		}
+		else if (ended.hasBacklog) {
+			fit(ended, (int) scaled + 1);
+			this.provenTasks = this.tasks;
+		}
+		else {
+			this.tasks = Math.max(this.tasks, (int) scaled + 1);
+			this.provenTasks = ended.mostTasks;
+		}
+	}
+
+	private void fit(Round ended, int scaled) {
+		// Calls that hold their memory briefly coincide more in some rounds than in
+		// others.
+		double most = (this.fittingTasks > 0) ? Math.ceil(this.fittingTasks * SMALL_STEP) : Integer.MAX_VALUE;
+		this.tasks = (int) Math.clamp(scaled, 1, most);
+		// A lane that wants no more slots may just be the neighbour of a heavy one.
+		this.fittingTasks = ended.hasBacklog ? this.tasks : this.fittingTasks;
 	}
 
 	/** Another lane may take their room, so they must be tried again. */
