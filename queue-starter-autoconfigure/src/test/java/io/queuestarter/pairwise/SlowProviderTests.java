@@ -276,14 +276,35 @@ class SlowProviderTests {
 		assertThat(providers.prompt(20)).isGreaterThan(0.99);
 	}
 
-	@Test
-	void backlogOfTheDefaultLaneStaysBesideAnIdleLane() {
+	@ParameterizedTest
+	@Cases(value = "000", variants = "none")
+	void backlogOfTheDefaultLaneStaysBesideAnIdleLaneOrATrickle(String endOfTestKeys) {
 		Providers providers = new Providers(by("lanes"));
-		providers.change = (trip) -> trip.lane = "default";
+		providers.change = (trip) -> trip.lane = trip.key.endsWith(endOfTestKeys) ? "test" : "default";
 
 		providers.run(20);
 
 		assertThat(providers.world.kafka.records(World.SIDE)).isEmpty();
+	}
+
+	@ParameterizedTest
+	@Cases(value = "true", variants = "false")
+	void lanesThatBothHaveABacklogMoveNoWaitingRecord(boolean hangs) {
+		World world = by("lanes").with("ledger.capacity", 1_000).start();
+		world.isWatched = false;
+		if (hangs) {
+			world.hanging.add("all");
+		}
+		world.send(10_000, (trip, number) -> {
+			trip.lane = (number % 2 == 0) ? "default" : "test";
+			trip.tenant = "all";
+			trip.millis = 2_000;
+		});
+
+		world.run(25_000);
+
+		// Calls that hang move after half of their timeout.
+		assertThat(world.kafka.records(World.SIDE).size()).isLessThanOrEqualTo(hangs ? 500 : 0);
 	}
 
 	@Test

@@ -14,9 +14,9 @@ import io.queuestarter.internal.engine.dispatch.SlotUsage;
 
 /**
  * Finds the slow lanes, and applies the {@link SurplusPolicy} to them. Lanes share their
- * partitions, so a slow one keeps the records of the others from being read. The backlog
- * of the default lane moves only while another lane is active, so that production is not
- * copied in vain. <em>Thread-safe.</em>
+ * partitions, so a slow one keeps the records of the others from being read. Its backlog
+ * moves only while another lane has free slots. That of the default lane does not move
+ * for a rare record, so that production is not copied in vain. <em>Thread-safe.</em>
  */
 public final class SlowLanes {
 
@@ -25,6 +25,12 @@ public final class SlowLanes {
 
 	/** The first calls of a lane open connections, so for this time it is not slow. */
 	private static final long NEW_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+	/** A lane's records are rare if the default lane starts so many times as many. */
+	private static final int RARE_RATIO = 50;
+
+	/** Rare records count nevertheless if their calls are so many times as quick. */
+	private static final int QUICK_RATIO = 4;
 
 	private final List<State> lanes;
 
@@ -35,9 +41,6 @@ public final class SlowLanes {
 	/** Volatile; written under this object's lock. */
 	private volatile long sampledNanos;
 
-	/** Volatile; when a lane other than the default one last had a record. */
-	private volatile long namedLaneNanos;
-
 	public SlowLanes(List<Lane> lanes, int defaultLane, TimeSource time) {
 		long now = time.nanoTime();
 		this.lanes = IntStream.range(0, lanes.size())
@@ -45,13 +48,12 @@ public final class SlowLanes {
 			.toList();
 		this.defaultLane = defaultLane;
 		this.sampledNanos = now;
-		this.namedLaneNanos = now - RECENT_NANOS;
 	}
 
 	/** Notes that the lane of a record is active. */
 	void polled(Delivery delivery) {
-		if (this.lanes.size() > 1 && delivery.context().index() != this.defaultLane) {
-			this.namedLaneNanos = delivery.polled().admittedNanos();
+		if (this.lanes.size() > 1) {
+			this.lanes.get(delivery.context().index()).polledNanos = delivery.polled().admittedNanos();
 		}
 	}
 
@@ -77,17 +79,29 @@ public final class SlowLanes {
 	private synchronized void sample(long nowNanos) {
 		this.sampledNanos = nowNanos;
 		this.policy.forgetOldMoves(nowNanos);
-		for (int index = 0; index < this.lanes.size(); index++) {
-			State lane = this.lanes.get(index);
-			ShareLoad load = lane.sample(nowNanos);
+		List<ShareLoad> loads = this.lanes.stream().map((lane) -> lane.sample(nowNanos)).toList();
+		for (int index = 0; index < loads.size(); index++) {
+			ShareLoad load = loads.get(index);
 			// With few slots or a rate, quick calls also leave over a second of work.
 			boolean isSlow = SurplusPolicy.isSlow(load) || (!load.isNew() && load.waiting() > load.perSecond());
-			boolean hasNeighbour = index != this.defaultLane || nowNanos - this.namedLaneNanos < RECENT_NANOS;
-			lane.slow = (isSlow && hasNeighbour) ? load : null;
+			this.lanes.get(index).slow = (isSlow && isInTheWay(index, loads, nowNanos)) ? load : null;
 		}
 	}
 
-	/** One lane. The lock of the enclosing object guards all but the volatile field. */
+	/** An idle lane counts, too, because its records may lie unread. */
+	private boolean isInTheWay(int slow, List<ShareLoad> loads, long nowNanos) {
+		return IntStream.range(0, loads.size())
+			.filter((other) -> other != slow && nowNanos - this.lanes.get(other).freeNanos < NEW_NANOS)
+			.anyMatch(
+					(other) -> slow != this.defaultLane || (nowNanos - this.lanes.get(other).polledNanos < RECENT_NANOS
+							&& !isRare(loads.get(other), loads.get(slow))));
+	}
+
+	private static boolean isRare(ShareLoad load, ShareLoad slow) {
+		return load.perSecond() * RARE_RATIO < slow.perSecond() && load.callNanos() * QUICK_RATIO >= slow.callNanos();
+	}
+
+	/** One lane. The lock of the enclosing object guards all but the volatile fields. */
 	private static final class State {
 
 		private final String name;
@@ -103,6 +117,12 @@ public final class SlowLanes {
 
 		private long busyNanos;
 
+		/** Last time at which it had free slots, and no record for them. */
+		private long freeNanos;
+
+		/** Volatile; when it last had a record. */
+		private volatile long polledNanos;
+
 		/** Volatile; its load if it delays others. Staleness is fine. */
 		private volatile @Nullable ShareLoad slow;
 
@@ -112,6 +132,8 @@ public final class SlowLanes {
 			this.usage = new SlotUsage(nowNanos);
 			this.idleNanos = nowNanos;
 			this.busyNanos = nowNanos - NEW_NANOS;
+			this.freeNanos = nowNanos;
+			this.polledNanos = nowNanos - RECENT_NANOS;
 		}
 
 		ShareLoad sample(long nowNanos) {
@@ -124,6 +146,9 @@ public final class SlowLanes {
 			this.idleNanos = (nowNanos - this.busyNanos >= NEW_NANOS || this.lane.isPaused()) ? nowNanos
 					: this.idleNanos;
 			this.busyNanos = (inFlight + waiting > 0) ? nowNanos : this.busyNanos;
+			if (dispatcher.waiting() == 0 && inFlight < dispatcher.limit() && !this.lane.isPaused()) {
+				this.freeNanos = nowNanos;
+			}
 			return this.usage.toLoad(this.name, waiting, nowNanos - this.idleNanos < NEW_NANOS);
 		}
 

@@ -102,7 +102,7 @@ final class Blockers {
 	 * any lane can run. That of a paused tenant must also be {@linkplain Lane#isInTheWay
 	 * in the way}.</li>
 	 * <li>A record that waits for a slot blocks if it has failed, or if its lane makes no
-	 * progress and is one of several that are not all paused.</li>
+	 * progress while another lane does, or is idle.</li>
 	 * </ul>
 	 */
 	boolean isBlocking(Delivery delivery, Check check) {
@@ -120,8 +120,8 @@ final class Blockers {
 		return switch (delivery.state()) {
 			case IN_FLIGHT -> check.isWindowFull() && attempt != null && !attempt.isInSharedCall()
 					&& attempt.clock().isHalfOver(nowNanos);
-			case QUEUED -> delivery.hasFailed() || (this.lanes.size() > 1 && check.anyLaneRuns()
-					&& this.lanes.get(delivery.context().index()).isStalled());
+			case QUEUED -> delivery.hasFailed() || (this.lanes.get(delivery.context().index()).isStalled()
+					&& !this.lanes.stream().allMatch(LaneWatch::isStalled));
 			default -> false;
 		};
 	}
