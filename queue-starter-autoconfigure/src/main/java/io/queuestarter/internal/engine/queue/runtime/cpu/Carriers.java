@@ -32,12 +32,12 @@ final class Carriers {
 		String text = virtual.toString();
 		int at = text.indexOf('@', text.lastIndexOf(']'));
 		String name = text.substring(at + 1);
+		if (at >= 0 && !this.byName.containsKey(name)) {
+			// The pool replaces idle carriers by new ones with other names.
+			this.byName.values().removeIf((known) -> THREADS.getThreadInfo(known.id) == null);
+		}
 		Carrier carrier = (at >= 0) ? this.byName.computeIfAbsent(name, this::find) : null;
 		ThreadInfo info = (carrier != null) ? THREADS.getThreadInfo(carrier.id) : null;
-		if (info == null) {
-			// The pool reuses the name of a carrier that has ended.
-			this.byName.remove(name);
-		}
 		return (info != null && info.isInNative()) ? carrier : null;
 	}
 
