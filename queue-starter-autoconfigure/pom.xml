@@ -27,11 +27,6 @@
 			<artifactId>resilience4j-core</artifactId>
 		</dependency>
 		<dependency>
-			<groupId>io.github.resilience4j</groupId>
-			<artifactId>resilience4j-ratelimiter</artifactId>
-			<scope>test</scope>
-		</dependency>
-		<dependency>
 			<groupId>org.jspecify</groupId>
 			<artifactId>jspecify</artifactId>
 		</dependency>
@@ -639,6 +634,11 @@
 				<soak.rate>20</soak.rate>
 			</properties>
 			<dependencies>
+				<dependency>
+					<groupId>io.github.resilience4j</groupId>
+					<artifactId>resilience4j-ratelimiter</artifactId>
+					<scope>test</scope>
+				</dependency>
 				<!-- The module queue-starter adds this to each application -->
 				<dependency>
 					<groupId>io.github.resilience4j</groupId>
