@@ -46,6 +46,7 @@ import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Hold;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
@@ -442,6 +443,7 @@ class BatchHandlerTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "key", "partition" })
+	@Variant(of = "failedBatchSaysNothingToTheCircuitBreaker")
 	void orderHoldsWithinABatchAndFromOneToTheNextAlsoThroughFailures(String ordering) {
 		String topic = Broker.newTopic("batch-" + ordering, 2);
 		for (int number = 0; number < 400; number++) {

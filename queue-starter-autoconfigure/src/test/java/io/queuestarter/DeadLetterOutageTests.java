@@ -31,6 +31,7 @@ import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.InProcessBroker;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -115,6 +116,7 @@ class DeadLetterOutageTests {
 	 * was never given the right to write anything.
 	 */
 	@Test
+	@Variant(of = "missingDeadLetterTopicHoldsItsRecordsUntilItIsCreated")
 	void deniedWriteHoldsRecordsUntilItIsAllowed(CapturedOutput output) {
 		try (InProcessBroker broker = InProcessBroker.with(Map.of("authorizer.class.name",
 				"org.apache.kafka.metadata.authorizer.StandardAuthorizer", "allow.everyone.if.no.acl.found", "true"));

@@ -40,6 +40,7 @@ import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.JsonClasses;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -112,6 +113,7 @@ class DeadLetterTests {
 
 	@ParameterizedTest
 	@MethodSource("serializers")
+	@Variant(of = "deadLetterTopicWithFewerPartitionsTakesRecordsOfAllPartitions")
 	void bytesAreEqualWhateverTheApplicationsProducerDoes(String serializer) {
 		String topic = Broker.newTopic("dead-d6", 1);
 		long seed = System.nanoTime();

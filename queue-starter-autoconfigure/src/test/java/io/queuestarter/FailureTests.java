@@ -67,6 +67,7 @@ class FailureTests {
 	}
 
 	@Test
+	@Variant(of = "pauseEndsWhenTheServiceAnswersAgain")
 	void topicOfWhichEverythingFailsIsNotEmptiedUntilAnOperatorSaysSo() {
 		String topic = Broker.newTopic("bad-all", 1);
 		send(topic, "bad", 2_000);

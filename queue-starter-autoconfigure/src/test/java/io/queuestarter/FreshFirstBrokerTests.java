@@ -114,6 +114,7 @@ class FreshFirstBrokerTests {
 	}
 
 	@Test
+	@Variant(of = "pushedBacklogGoesFirstNearItsRetentionAndLossesAreCounted")
 	void inboxAndBatchesWorkBehindTransactions() {
 		String topic = Broker.newTopic("booked", 1);
 		try (KafkaProducer<String, String> producer = new KafkaProducer<>(

@@ -38,6 +38,7 @@ import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Hold;
 import io.queuestarter.testkit.LogLines;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -91,6 +92,7 @@ class HandlerContextTests {
 
 	@ParameterizedTest
 	@MethodSource("modes")
+	@Variant(of = "linesAboutARetryAndADeadLetterCarryTheTraceOfTheRecord")
 	void eachOfTenThousandHandlersSeesItsOwnLaneAndTrace(String mode) {
 		String topic = Broker.newTopic("context-lanes", 4);
 

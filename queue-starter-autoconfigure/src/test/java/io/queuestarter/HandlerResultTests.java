@@ -28,6 +28,7 @@ import io.queuestarter.internal.control.Queues;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -141,6 +142,7 @@ class HandlerResultTests {
 	}
 
 	@Test
+	@Variant(of = "recordIsSettledWhenTheResultCompletesAndNotEarlier")
 	void suspendFunctionIsSettledWhenItEnds() {
 		String topic = Broker.newTopic("results-suspend", 1);
 		Stream.of("good", "fails", "bad").forEach((value) -> Broker.send(topic, null, value));

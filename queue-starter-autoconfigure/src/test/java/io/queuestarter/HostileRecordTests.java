@@ -27,6 +27,7 @@ import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.KafkaBasics;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.Seeds;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -59,6 +60,7 @@ class HostileRecordTests {
 			"\uFEFF{\"amount\":7}", "java.lang.Runtime", "99", "-1", "\r\nWARN forged line", "\u0000", "x".repeat(300));
 
 	@Test
+	@Variant(of = "PoisonRecordTests#valueThatDoesNotDecode")
 	void eachHostileRecordIsProcessedOrDeadLettered(@TempDir Path folder) {
 		String topic = Broker.newTopic("hostile", PARTITIONS);
 		SplittableRandom random = Seeds.random("eachHostileRecordIsProcessedOrDeadLettered");

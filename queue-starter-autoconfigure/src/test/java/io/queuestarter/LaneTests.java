@@ -39,6 +39,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 class LaneTests {
 
 	@Test
+	@Variant(of = "processThatServesAnotherLaneJoinsAGroupOfItsOwnSoThatNothingIsMissed")
 	void processThatServesProductionAloneSkipsOtherLanesAndKeepsUnknownOnes() {
 		String topic = Broker.newTopic("lane-skip", 3);
 		String[] lanes = { "prod", "test", null, "nobody-knows" };
@@ -76,6 +77,7 @@ class LaneTests {
 	}
 
 	@Test
+	@Variant(of = "jammedProductionDoesNotHoldUpOtherLanesEither")
 	void jammedLaneTakesNothingFromTheOthersButTheWindow() {
 		String topic = Broker.newTopic("lane-jam", 1);
 		for (int number = 0; number < 300; number++) {
@@ -121,6 +123,7 @@ class LaneTests {
 	}
 
 	@Test
+	@Variant(of = "laneHasAttemptsAndADeadLetterTopicOfItsOwnIfItSaysSo")
 	void failingLanePausesAlone() {
 		String topic = Broker.newTopic("lane-breaker", 1);
 		for (int number = 0; number < 300; number++) {
@@ -293,6 +296,7 @@ class LaneTests {
 	}
 
 	@Test
+	@Variant(of = "FeaturePairTests#recordsOfAPausedLaneThatWaitForASlotLeaveAFullSideWindow")
 	void laneThatFillsTheWindowIsParkedSoThatOthersGoOnDuringItsOutage() {
 		String topic = Broker.newTopic("lane-park", 1);
 		for (int number = 0; number < 100; number++) {

@@ -42,7 +42,7 @@ class LargeFailingRecordsBrokerTests {
 	private final String topic = Broker.newTopic("large-failing", 1);
 
 	@Test
-	@Variant(of = "LargeFailingRecordsTests#healthyKeysRun")
+	@Variant(of = "LargeFailingRecordsTests#fetchedRetriesFailNoBatchOfHealthyRecords")
 	void healthyKeysRunAndTheOthersFollowInOrder() {
 		send("failing-", KEYS, 2 * KEYS, LARGE);
 		send("healthy-", 1_200, HEALTHY, 8);

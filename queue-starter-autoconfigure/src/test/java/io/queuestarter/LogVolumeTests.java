@@ -11,6 +11,7 @@ import org.springframework.beans.factory.annotation.Value;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.LogLines;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -40,6 +41,7 @@ class LogVolumeTests {
 	}
 
 	@Test
+	@Variant(of = "thousandFailuresThatAreTriedAgainLogNothing")
 	void thousandDeadLettersLogAHandfulOfLines() {
 		String topic = Broker.newTopic("log-letters", 1);
 

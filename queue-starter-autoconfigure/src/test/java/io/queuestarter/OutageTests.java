@@ -49,7 +49,7 @@ class OutageTests {
 	}
 
 	@Test
-	@Variant(of = "FailureMatrixTests#oneOfTwoServicesThatFailsAtLengthHoldsUpNoRecordOfTheOther")
+	@Variant(of = "FailureMatrixTests#serviceThatFailsAtLengthLeavesNoDeadLetters")
 	void oneOfTwoServicesThatFailsHoldsUpNoRecordOfTheOther() {
 		String topic = Broker.newTopic("half-down", 2);
 		try (QueueApp app = app(topic).start()) {

@@ -41,6 +41,7 @@ import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.JsonClasses;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -194,6 +195,7 @@ class PoisonRecordTests {
 	}
 
 	@Test
+	@Variant(of = "requiredHeaderThatIsMissing")
 	void bytesThatAHandlerWritesToStayWithTheRecord() {
 		String topic = Broker.newTopic("poison-in-place", 1);
 		Broker.send(new ProducerRecord<>(topic, null, ONE, bytes("secret")));

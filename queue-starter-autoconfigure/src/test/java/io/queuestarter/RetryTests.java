@@ -16,6 +16,7 @@ import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -128,6 +129,7 @@ class RetryTests {
 	}
 
 	@Test
+	@Variant(of = "delayOfTheExceptionIsKept")
 	void delayThatIsMissingIsAnOrdinaryFailure() {
 		String topic = Broker.newTopic("retry-null", 1);
 		Broker.send(topic, null, "null");

@@ -71,6 +71,7 @@ class ScheduleTests {
 
 	@Test
 	@Tag("slow")
+	@Variant(of = "recordRunsWhenItIsDueAndHoldsNobody")
 	void farRecordWaitsOnAfterARestart() {
 		String topic = Broker.newTopic("scheduled", 1);
 		Instant due;
@@ -146,6 +147,7 @@ class ScheduleTests {
 	}
 
 	@Test
+	@Variant(of = "recordRunsWhenItIsDueAndHoldsNobody")
 	void groupsThatShareATopicToWaitInProcessOnlyTheirOwn() {
 		String topic = Broker.newTopic("scheduled", 1);
 		try (QueueApp first = app(topic).start(); QueueApp second = app(topic).with("group", topic + "-b").start()) {

@@ -29,6 +29,7 @@ import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Hold;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -41,6 +42,7 @@ class SideTopicTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "down", "hangs" })
+	@Variant(of = "recordThatWaitsThereWhileNoInstanceRunsIsHandledWhateverTheResetPolicy")
 	void recordThatFillsTheWindowGoesOnInTheSideTopic(String how) {
 		String topic = Broker.newTopic("side", 1);
 		Broker.send(new ProducerRecord<>(topic, null, Broker.bytes("key"), Broker.bytes(how),
@@ -133,6 +135,7 @@ class SideTopicTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "down", "hangs" })
+	@Variant(of = "withoutTheTopicStartUpNamesItAndRecordsWaitInMemory")
 	void withoutASideTopicTheRecordIsDeadLettered(String how) {
 		String topic = Broker.newTopic("side-none", 1);
 		Broker.send(topic, null, how);

@@ -52,6 +52,7 @@ import io.queuestarter.testkit.Hold;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.Http.Answer;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
@@ -87,6 +88,7 @@ class AccessWalkTests {
 
 	@ParameterizedTest
 	@EnumSource
+	@Variant(of = "onWebFlux")
 	void onMvc(Roles roles) {
 		walk(roles, QueueApp.of(Cards.class, Mvc.class).secured());
 	}

@@ -14,6 +14,7 @@ import io.queuestarter.testkit.Checkout;
 import io.queuestarter.testkit.CompanyRig;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
+import io.queuestarter.testkit.Variant;
 
 /**
  * A failing account on the secured cluster, and what the page of the other instance says
@@ -27,6 +28,7 @@ class DeferredKeyPageTests extends BrowserVisits {
 	private final RigService service = RigService.on(CompanyRig.standard()).grantAll();
 
 	@Test
+	@Variant(of = "KeyPageTests#failingAndBusyAccounts")
 	void pageSaysWhatARollbackWouldRepeat() {
 		this.service.send("entry", RECORDS, (record) -> {
 			int number = Integer.parseInt(record.value().replaceAll("\\D", ""));

@@ -71,6 +71,7 @@ class EndpointSecurityTests {
 	private static final Map<String, String> RESUME = Map.of("action", "resume");
 
 	@Test
+	@Variant(of = "serviceWithoutLoginStaysOpenAndOurEndpointsAskForAPassword")
 	void defaultLoginOfSpringBootStaysAndItsSessionCanAct() {
 		compare(List.of(), Http::as, (app) -> {
 			assertThat(others(Http.actuator(app), Http::as)).containsEntry("/orders", List.of(401, 200, 200, 200))
@@ -160,6 +161,7 @@ class EndpointSecurityTests {
 	}
 
 	@Test
+	@Variant(of = "tokensAndTheLoginOfOAuth2ApplyAndNoPasswordGetsAroundThem")
 	void rolesOfVariablesApplyDespiteTheirQuotes() {
 		Map<String, Object> variables = Map.of("KAFKA_QUEUE_SECURITY_WRITEROLES", "['ADMIN', 'OPS']",
 				"KAFKAQUEUE_SECURITY_READ_ROLES", "\"DEV,SUPPORT\"", "KAFKA_QUEUE_DLQ_SHOWPAYLOADS", "when-authorized",

@@ -26,6 +26,7 @@ import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Checkout;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -74,6 +75,7 @@ class HangingSearchTests {
 	}
 
 	@Test
+	@Variant(of = "handlerRunsWhileARequestHangs")
 	void searchSaysThatItHasNoDeserializerIfTheFactoryHasOneInstance() {
 		Deserializer<String> only = new Hanging().newInstance();
 		try (QueueApp app = Checkout.exposed(QueueApp.of(Orders.class, SecuredActionsTests.Users.class))

@@ -26,6 +26,7 @@ import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.Http.Answer;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -175,6 +176,7 @@ class LaneLettersTests {
 	}
 
 	@Test
+	@Variant(of = "letterOfALaneThatIsNotServedIsRefusedListedAndStaysUnresolved")
 	void bytesOfAnUnknownLaneSurviveTheDeadLetterAndTheHandlerThatServesIt() {
 		String topic = Broker.newTopic("letters-unknown", 1);
 		Header[] headers = { new RecordHeader("tenancy", NO_TEXT), lane("prod") };

@@ -209,6 +209,7 @@ class LetterPageTests extends BrowserVisits {
 	}
 
 	@Test
+	@Variant(of = "verdictLeadsToTheNewestLettersWhichAreDeletedEditedAndRetried")
 	void retryThatFailsAgainLeadsToTheNewLetterWhichHasReachedTheLimit() {
 		this.refusals = "400";
 		deadLetter(" padded ", "{\"padded\":1}");

@@ -30,6 +30,7 @@ import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.Http.Answer;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -295,6 +296,7 @@ class QueueDlqEndpointTests {
 	}
 
 	@Test
+	@Variant(of = "whatRecordsCarryIsHiddenUnlessSaidOtherwise")
 	void nothingIsExposedUnlessSaidSo() {
 		try (QueueApp plain = QueueApp.of(Handlers.class)
 			.web()

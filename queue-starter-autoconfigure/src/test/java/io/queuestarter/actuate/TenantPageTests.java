@@ -20,6 +20,7 @@ import io.queuestarter.testkit.CompanyRig;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -36,6 +37,7 @@ class TenantPageTests extends BrowserVisits {
 	private final RigService service = RigService.on(CompanyRig.standard()).grantAll();
 
 	@Test
+	@Variant(of = "operatorFindsATenantAndPausesLimitsAndSkipsIt")
 	void healthyTenantPassesOneThatHangsOnBothInstances() {
 		try (QueueApp first = withTenants().start();
 				QueueApp second = withTenants().with("kafka-queue.dlq.show-payloads", "never").start()) {

@@ -41,6 +41,7 @@ import io.queuestarter.setting.QueueProperties;
 import io.queuestarter.testkit.KafkaBasics;
 import io.queuestarter.testkit.LogLines;
 import io.queuestarter.testkit.SpringCaches;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -451,6 +452,7 @@ class QueueConfigurationTests {
 	@ParameterizedTest
 	@CsvSource({ "timeout=150s, , WARN", "timeout=150s, shutdown.drain-timeout=20s, INFO", "timeout=30s, , ",
 			"timeout=60s, shutdown.drain-timeout=20s, ", "lanes.named.test.timeout=150s, , WARN" })
+	@Variant(of = "batchOfALaneIsNoLargerThanItsPlaces")
 	void timeoutFarAboveTheDrainTimeoutIsNamed(String timeout, String drain, String level) {
 		String prefix = "kafka-queue.listeners.drained.";
 		try (LogLines log = LogLines.of(QueueChecks.class.getName(), Level.INFO)) {

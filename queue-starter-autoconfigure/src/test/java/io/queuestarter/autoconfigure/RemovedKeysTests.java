@@ -21,6 +21,7 @@ import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.internal.autoconfigure.settings.ConfigurationReload;
 import io.queuestarter.internal.autoconfigure.settings.EnvironmentVariables;
 import io.queuestarter.internal.autoconfigure.settings.LenientValueBinding;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -51,6 +52,7 @@ class RemovedKeysTests {
 
 	@ParameterizedTest
 	@MethodSource("keys")
+	@Variant(of = "keyIsRefusedFromCode")
 	void keyIsRefusedFromEachSource(String key) {
 		String variable = key.replaceAll("[.\\[\\]]+", "_").toUpperCase(Locale.ROOT);
 		// A value for 'timeout' must not hide the keys below it.

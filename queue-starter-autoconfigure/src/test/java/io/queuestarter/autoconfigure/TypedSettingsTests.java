@@ -24,6 +24,7 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.spring.inbox.Inbox;
 import io.queuestarter.testkit.LogLines;
 import io.queuestarter.testkit.SpringCaches;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.mockito.Mockito.mock;
@@ -55,6 +56,7 @@ class TypedSettingsTests {
 	@CsvSource({ "header: payment-id, header:payment-id", "Header : payment-id, header:payment-id",
 			"header=Payment-Id, header:Payment-Id", "header:\"payment-id\", header:payment-id", "KEY, key",
 			"false, none" })
+	@Variant(of = "switchThatIsSetAfterItsConditionFailsStartup")
 	void inboxHasOneSpelling(String typed, String read) {
 		run(this.runner.withPropertyValues(OWN + "inbox=" + typed).withBean(Inbox.class, () -> mock(Inbox.class)),
 				(queue) -> assertThat(queue.settings().properties().inbox()).isEqualTo(read));
@@ -70,6 +72,7 @@ class TypedSettingsTests {
 			"orders.v1, KAFKAQUEUE_LISTENERS_ORDERSV1_DISPATCH_MAXINFLIGHT",
 			"billing-retry, KAFKA_QUEUE_LISTENERS_BILLING_RETRY_DISPATCH_MAX_IN_FLIGHT",
 			"trip_billing, kafka_queue_listeners_trip_billing_dispatch_max_in_flight" })
+	@Variant(of = "variablesMaySpellOneNameInSeveralWays")
 	void variableIsBoundAndOverridesTheFile(String id, String variable) {
 		ApplicationContextRunner alone = this.runner.withPropertyValues("id=" + id);
 		String key = "kafka-queue.listeners" + (id.contains(".") ? "[" + id + "]" : "." + id);
@@ -197,6 +200,7 @@ class TypedSettingsTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "a, b", "a,b", "a b", "[a, b]", "a,b,", "\"a\", \"b\", a" })
+	@Variant(of = "switchThatIsSetAfterItsConditionFailsStartup")
 	void placeholderMayListSeveralTopics(String topics) {
 		run(this.runner.withPropertyValues("topics=" + topics),
 				(queue) -> assertThat(queue.topics().subscription()).containsExactly("a", "b"));

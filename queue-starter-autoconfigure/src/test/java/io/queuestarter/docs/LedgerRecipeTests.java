@@ -31,6 +31,7 @@ import io.queuestarter.testkit.ChildJvm;
 import io.queuestarter.testkit.Database;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -46,6 +47,7 @@ class LedgerRecipeTests {
 	private static final int ENTRIES = 100;
 
 	@Test
+	@Variant(of = "InboxTests#attemptThatTimedOutBooksNothing")
 	void frozenInstanceBooksNothingTwiceOrLate(@TempDir Path folder) throws IOException {
 		String topic = Broker.newTopic("entries", 2);
 		String url = Database.postgres();

@@ -25,6 +25,7 @@ import tools.jackson.databind.json.JsonMapper;
 import io.queuestarter.QueueListener;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -51,6 +52,7 @@ class QueuePerProviderTests {
 	Path folder;
 
 	@Test
+	@Variant(of = "SlowProviderTests#slowLaneOfAnOrderedQueueWaitsInItsLog")
 	void otherProvidersPassTheWindowAndEachRecordRunsOnceInOrder() throws IOException {
 		Recipe recipe = new Recipe("queue-per-provider", this.folder, "trips").answering("charge", (arguments) -> {
 			charge(JsonMapper.shared().convertValue(arguments[0], Shop.Trip.class));

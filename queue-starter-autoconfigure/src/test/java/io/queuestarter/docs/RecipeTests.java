@@ -38,6 +38,7 @@ import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -448,6 +449,7 @@ class RecipeTests {
 	}
 
 	@Test
+	@Variant(of = "filterDiscardsHeartbeats")
 	void triggersOfKedaSeeLagExactlyWhileRecordsWait() throws IOException {
 		List<Map<String, Map<String, String>>> triggers = new Yaml()
 			.load(Recipe.pageOf("keda").split("```yaml\n")[2].split("```")[0]);

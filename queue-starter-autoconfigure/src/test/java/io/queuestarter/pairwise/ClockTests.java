@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 
 import org.assertj.core.data.Offset;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,12 +20,15 @@ import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.control.jobs.model.JobTarget;
 import io.queuestarter.internal.control.jobs.move.MoveResult;
 import io.queuestarter.internal.control.jobs.move.TopicMover;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * The time of day jumps, or differs between the hosts.
  */
+@Tag("slow")
+@Tag("simulation")
 @ExtendWith(Quiet.class)
 class ClockTests {
 
@@ -53,6 +57,7 @@ class ClockTests {
 
 	@ParameterizedTest
 	@ValueSource(booleans = { false, true })
+	@Variant(of = "deadLetterHasTheTimeOfTheBrokers")
 	void refusedTimestampsAreNotBlamedOnRecords(boolean hasReports) {
 		Setup setup = new Setup().with("dispatch.tenant-header", "tenant").with("dispatch.max-in-flight", 20);
 		World world = started(hasReports ? setup.withReports() : setup);

@@ -92,6 +92,7 @@ class CompanyPairTests {
 
 	@ParameterizedTest
 	@Cases(value = "consumer", variants = "classic")
+	@Variant(of = "SwitchToOrderTests#movedRecordsRunBeforeNewerOnesOfTheirKey")
 	void movedRecordsFollowTheirPartitionToTheNextInstance(String protocol) {
 		Supplier<QueueApp> start = () -> app(protocol).with(KEYS + "dispatch.tenant-header", "tenant")
 			.with(KEYS + "dispatch.max-in-flight", 8)
@@ -171,7 +172,7 @@ class CompanyPairTests {
 	}
 
 	@Test
-	@Variant(of = "FeaturePairTests#largeTenantsShareTheSlotsAndASmallOnePasses")
+	@Variant(of = "FeaturePairTests#recordsOfAPausedLaneThatWaitForASlotLeaveAFullSideWindow")
 	void smallTenantPassesTwoLargeOnesThatTakeTurns() {
 		int large = Effort.of(30_000, 75_000);
 		for (String tenant : List.of("a", "b", "c")) {

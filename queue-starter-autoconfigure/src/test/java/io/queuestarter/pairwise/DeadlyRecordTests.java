@@ -27,6 +27,7 @@ import io.queuestarter.internal.engine.ledger.PartitionStamp;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Effort;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -34,6 +35,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * A record that kills the process is dead-lettered after a few crashes, and no other
  * record is.
  */
+@Tag("slow")
 @Tag("simulation")
 class DeadlyRecordTests {
 
@@ -45,7 +47,6 @@ class DeadlyRecordTests {
 	@ParameterizedTest
 	@Cases(value = { "1, 1, 0, 0, 132", "2, 4, 50, 3000, 2500", "1, 1, 5000, 0, 260" },
 			variants = { "1, 4, 50, 0, 0", "1, 4, 50, 0, 4700", "3, 6, 1000, 0, 4700" })
-	@Tag("slow")
 	void deadlyRecordIsFound(int instances, int partitions, long millis, long deadlyMillis, int place) {
 		World world = start(new Setup().on(instances, partitions));
 		world.step = Math.max(10, millis / 50);
@@ -65,6 +66,7 @@ class DeadlyRecordTests {
 
 	@ParameterizedTest
 	@MethodSource("features")
+	@Variant(of = "deadlyRecordIsFound")
 	void itIsFoundWithEachFeature(Feature feature) {
 		for (int seed = 1; seed <= Effort.of(1, 2, 100); seed++) {
 			SplittableRandom random = new SplittableRandom(seed);
@@ -89,7 +91,6 @@ class DeadlyRecordTests {
 	}
 
 	@Test
-	@Tag("slow")
 	void itIsFoundAmongSoManyPartitionsThatLooksArePostponed() {
 		World world = start(new Setup().on(1, 200));
 		world.step = 2;
@@ -164,6 +165,7 @@ class DeadlyRecordTests {
 
 	@ParameterizedTest
 	@ValueSource(ints = { 1, 3 })
+	@Variant(of = "recordThatRunsOutOfMemoryIsFound")
 	void severalAreFoundOneAfterAnother(int partitions) {
 		World world = start(new Setup().on(1, partitions));
 		List<Trip> trips = world.send(2_000, (trip, number) -> {
@@ -270,6 +272,7 @@ class DeadlyRecordTests {
 
 	@ParameterizedTest
 	@CsvSource({ "2, 1, 3000", "2, 12, 3000", "3, 1, 3000", "4, 1, 1500", "8, 1, 3000" })
+	@Variant(of = "searchReadsNoFurtherAheadThanItNeeds")
 	void queueIsAtHalfItsRateHalfAMinuteAfterUnrelatedKills(int kills, int partitions, long lifeMillis) {
 		World world = killed(new Setup().on(1, partitions), kills, lifeMillis);
 		world.run(26_000);
@@ -421,7 +424,7 @@ class DeadlyRecordTests {
 
 	@ParameterizedTest
 	@Cases(value = "2, 150", variants = { "1, 20", "2, 20" })
-	@Tag("slow")
+	@Variant(of = "slowRecordDoesNotKeepOthersWaitingForCommitsAfterACrash")
 	void twentyRandomKillsDeadLetterNothing(int instances, long millis) {
 		for (int seed = 1; seed <= Effort.of(2, 100); seed++) {
 			SplittableRandom random = new SplittableRandom(seed);

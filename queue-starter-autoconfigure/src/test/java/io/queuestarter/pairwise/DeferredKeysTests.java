@@ -17,6 +17,7 @@ import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.testkit.Cases;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -24,8 +25,9 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Failing and busy keys wait in the log, so that they stop no other key of their
  * partition.
  */
-@ExtendWith(Quiet.class)
+@Tag("slow")
 @Tag("simulation")
+@ExtendWith(Quiet.class)
 class DeferredKeysTests {
 
 	private static final String BAD = "bad";
@@ -35,6 +37,7 @@ class DeferredKeysTests {
 	@ParameterizedTest
 	@Cases(value = { "20,1,60000,false,poison", "128,64,60000,false,down" },
 			variants = { "20,1,60000,true,poison", "2000,40,60000,true,down" })
+	@Variant(of = "keysThatFillTheWindowAloneAreDeferredInTheirPause")
 	void healthyKeysKeepTheirRate(int accounts, int failing, int records, boolean hasLetters, String trouble) {
 		Setup setup = Ledgers.strict().with("dlq.enabled", hasLetters);
 		this.world = Ledgers.start(setup);
@@ -58,6 +61,7 @@ class DeferredKeysTests {
 
 	@ParameterizedTest
 	@CsvSource({ "1,0", "64,0", "1,50" })
+	@Variant(of = "busyKeysLeaveRoomForAFailingOne")
 	void importDoesNotDelayOtherAccounts(int importing, int batchSize) {
 		Setup setup = Ledgers.strict();
 		this.world = Ledgers.start((batchSize > 0) ? setup.withBatches(batchSize) : setup);
@@ -122,6 +126,7 @@ class DeferredKeysTests {
 
 	@ParameterizedTest
 	@CsvSource({ "deployment,0", "crash,64" })
+	@Variant(of = "backlogSurvives")
 	void catchingUpSurvives(String event, int mostRepeatsPerKey) {
 		Setup setup = Ledgers.strict().on(2, 1);
 		this.world = Ledgers.start(setup);
@@ -144,6 +149,7 @@ class DeferredKeysTests {
 	}
 
 	@Test
+	@Variant(of = "busyKeysLeaveRoomForAFailingOne")
 	void takeoverOfFailingKeysPausesNobody() {
 		Setup setup = Ledgers.strict();
 		this.world = Ledgers.start(setup);
@@ -157,6 +163,7 @@ class DeferredKeysTests {
 	}
 
 	@Test
+	@Variant(of = "keyWithASkippedLaterRecordIsNotDeferred")
 	void moreKeysStopThePartitionWithAFinding() {
 		this.world = Ledgers.start(Ledgers.strict().withReports());
 		this.world.down.add(BAD);
@@ -186,6 +193,7 @@ class DeferredKeysTests {
 
 	@ParameterizedTest
 	@ValueSource(ints = { 20, 200 })
+	@Variant(of = "busyKeysLeaveRoomForAFailingOne")
 	void quickOrEvenlySpreadBacklogIsNotDeferred(int accounts) {
 		this.world = Ledgers.start(Ledgers.strict());
 		this.world.send(40_000, (trip, number) -> {
@@ -201,6 +209,7 @@ class DeferredKeysTests {
 
 	@ParameterizedTest
 	@ValueSource(longs = { 1, 15_000 })
+	@Variant(of = "scheduledRecordKeepsItsPlaceWhenItsKeyIsDeferred")
 	void scheduledRecordWaitsForTheBacklogBeforeIt(long due) {
 		// Only a part of the backlog fits into this memory.
 		deferOneKey(Ledgers.strict().with("buffer.max-size", "2MB"));
@@ -302,6 +311,7 @@ class DeferredKeysTests {
 	 */
 	@ParameterizedTest
 	@ValueSource(ints = { 0, 1 })
+	@Variant(of = "backlogThatCannotBeReadIsAFindingUntilItCan")
 	void deadlyRecordInTheBacklogIsFound(int waiting) {
 		this.world = Ledgers.start(Ledgers.strict().with("dlq.enabled", true));
 		this.world.send(waiting, (trip, number) -> {
@@ -386,6 +396,7 @@ class DeferredKeysTests {
 	}
 
 	@Test
+	@Variant(of = "figuresCountTheBacklogAndNotTheLag")
 	void oldRecordsExpireOnce() {
 		this.world = Ledgers.start(Ledgers.strict().with("dlq.enabled", true).withReports().with("max-age", "1h"));
 		this.world.run(10_000);
@@ -405,6 +416,7 @@ class DeferredKeysTests {
 
 	@ParameterizedTest
 	@ValueSource(booleans = { true, false })
+	@Variant(of = "operatorSkipsOnlyTheFirstRecordOfADeferredKey")
 	void onlyRetentionCountsAsALoss(boolean isRetention) {
 		deferOneKey(Ledgers.strict());
 		this.world.leave(owner());

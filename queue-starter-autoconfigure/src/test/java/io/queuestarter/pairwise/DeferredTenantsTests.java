@@ -26,6 +26,7 @@ import io.queuestarter.internal.engine.delivery.range.ByteBudget;
 import io.queuestarter.internal.engine.ledger.DeferredKey;
 import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Effort;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -67,6 +68,7 @@ class DeferredTenantsTests {
 	}
 
 	@Test
+	@Variant(of = "slowTenantRunsAtItsOwnPaceBehindOneThatIsDown")
 	void longOutageCopiesHardlyARecord() {
 		start(setup());
 		this.world.down.add("down");
@@ -86,6 +88,7 @@ class DeferredTenantsTests {
 	}
 
 	@Test
+	@Variant(of = "partitionThatIsGivenUpLeavesNothingInTheReserve")
 	void slowLaneLeavesTheWindowOfTheSidePartition() {
 		start(small(new Setup().withLanes().with("lanes.named.test.dispatch.max-in-flight", 5)));
 		this.world.send(BACKLOG, (trip, number) -> {
@@ -103,6 +106,7 @@ class DeferredTenantsTests {
 
 	@ParameterizedTest
 	@Cases(value = { "50, 4096", "5, 1024" }, variants = { "5, 4096", "2, 512" })
+	@Variant(of = "killsRepeatOnlyWhatHasJustRun")
 	void deploymentsRepeatNothing(int tenants, int metadataLimit) {
 		startSlowTenants(tenants, metadataLimit);
 		for (int round = 0; round < 3; round++) {
@@ -129,6 +133,7 @@ class DeferredTenantsTests {
 
 	@ParameterizedTest
 	@Cases(value = "provider", variants = "none")
+	@Variant(of = "killsRepeatOnlyWhatHasJustRun")
 	void backlogsKeepTheirHeaderIfADeploymentChangesIt(String header) {
 		startSlowTenants(5, 4096);
 		this.world
@@ -149,6 +154,7 @@ class DeferredTenantsTests {
 	}
 
 	@Test
+	@Variant(of = "killsRepeatOnlyWhatHasJustRun")
 	void orderedQueueFinishesWhatAFormerOwnerHasDeferred() {
 		startSlowTenants(5, 4096);
 		this.world.deploy(setup().with("ordering", "key"));
@@ -157,6 +163,7 @@ class DeferredTenantsTests {
 	}
 
 	@Test
+	@Variant(of = "slowTenantRunsAtItsOwnPaceBehindOneThatIsDown")
 	void retriesDoNotHoldUpTheBacklogOfTheirTenant() {
 		start(setup());
 		List<Trip> all = send(BACKLOG, 200, (number) -> "slow");
@@ -190,6 +197,7 @@ class DeferredTenantsTests {
 
 	@ParameterizedTest
 	@Cases(value = "unordered", variants = "key")
+	@Variant(of = "backlogOfARemovedSourceIsReportedInFull")
 	void heldTenantLosesNoRecordToRetention(String ordering) {
 		start(setup().withReports().with("ordering", ordering).with("dispatch.tenant-rate", "3/m"));
 		List.of(World.TOPIC, World.SIDE)

@@ -194,6 +194,7 @@ class DownTenantsTests {
 
 	@ParameterizedTest
 	@Cases(value = { "1, false", "50, false" }, variants = { "1, true", "50, true" })
+	@Variant(of = "tenantThatAnOperatorHasPausedIsNoReasonToCopyAndStopsNoOther")
 	void floodOfASlowTenantRunsBehindThoseThatAreDownAndDelaysNoOther(int tenants, boolean restarts) {
 		// Running calls would hold a small window, so a small buffer takes its place.
 		Setup setup = new Setup().with("dispatch.tenant-header", "tenant");
@@ -226,6 +227,7 @@ class DownTenantsTests {
 	@ParameterizedTest
 	@Cases(value = { "paused, 1, 200000", "limited, 12, 10000" },
 			variants = { "down, 1, 200000", "limited, 1, 400000" })
+	@Variant(of = "partitionsThatFillTheMemoryMakeRoomForAnother")
 	void largeRecordsOfStuckTenantsLeaveMemoryToASlowOne(String trouble, int partitions, int bytes) {
 		Setup setup = new Setup().with("dispatch.tenant-header", "tenant").on(1, partitions);
 		AtomicBoolean isHeld = new AtomicBoolean(!trouble.equals("down"));

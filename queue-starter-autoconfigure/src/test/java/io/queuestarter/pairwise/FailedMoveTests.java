@@ -5,6 +5,7 @@ import java.util.List;
 import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -16,6 +17,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * A side or schedule topic does not accept copies. Their records run where they are.
  */
+@Tag("slow")
+@Tag("simulation")
 @ExtendWith(Quiet.class)
 class FailedMoveTests {
 

@@ -45,6 +45,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /** An operator skips or dead-letters all failing keys of a queue with one action. */
+@Tag("slow")
 @Tag("simulation")
 @ExtendWith(Quiet.class)
 class FailingKeysActionTests {
@@ -64,9 +65,9 @@ class FailingKeysActionTests {
 
 	private List<Trip> healthy;
 
-	@Tag("slow")
 	@ParameterizedTest
 	@CsvSource({ SKIP + ",1000,60000", DEAD_LETTER + ",1000,8000", DEAD_LETTER + ",20,1000" })
+	@Variant(of = "actionFollowsItsPartitionsToOtherInstances")
 	void allFailingKeysEndAndThePartitionsContinue(String action, int keys, int records) {
 		start(keys, records, keys == 20);
 		assertThat(this.healthy.stream().anyMatch((trip) -> trip.starts.isEmpty())).isEqualTo(records > 50_000);
@@ -187,6 +188,7 @@ class FailingKeysActionTests {
 
 	@ParameterizedTest
 	@ValueSource(booleans = { true, false })
+	@Variant(of = "actionEndsAlthoughTheLastOffsetHasNoRecord")
 	void onlyTheFirstOwnerKnowsAKeyWhoseFailingRecordIsDeleted(boolean isFirstOwner) {
 		start(2, 1_600, false);
 		KeyPlan plan = plan(DEAD_LETTER);
@@ -248,8 +250,8 @@ class FailingKeysActionTests {
 			.allMatch((trip) -> (trip.letter != null) != (trip.successes == 1));
 	}
 
-	@Tag("slow")
 	@Test
+	@Variant(of = "secondActionDoesNotReviveOneThatWasCancelledAfterItsPlan")
 	void secondActionTakesOverIfKeysThatWereUnreadStopThePartitionAgain() {
 		this.world = new Setup().with("ordering", "key").withReports().on(1, 1).start();
 		this.world.isWatched = false;
@@ -296,8 +298,8 @@ class FailingKeysActionTests {
 		assertThat(this.world.kafka.records("trips-dlq")).hasSize(letters);
 	}
 
-	@Tag("slow")
 	@Test
+	@Variant(of = "actionEndsAlthoughTheLastOffsetHasNoRecord")
 	void actionOnOneKeySaysWhyItWaitsAndEndsAfterTheActionOnAll() {
 		start(1_000, 60_000, false);
 		KeyCommand single = this.world.operator.endKey(true,
@@ -321,9 +323,8 @@ class FailingKeysActionTests {
 	 * The other 940 keys fill the commit, so nothing but the commands can say that the
 	 * unread records of these keys must not run.
 	 */
-	@Tag("slow")
 	@Test
-	@Variant(of = "actionOnOneKeySaysWhyItWaitsAndEndsAfterTheActionOnAll")
+	@Variant(of = "actionEndsAlthoughTheLastOffsetHasNoRecord")
 	void sixtyActionsStayInForceWhileOtherKeysStopThePartition() {
 		this.world = new Setup().with("ordering", "key").withReports().on(1, 1).start();
 		this.world.isWatched = false;

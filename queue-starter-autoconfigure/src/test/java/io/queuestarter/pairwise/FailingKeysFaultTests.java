@@ -26,6 +26,7 @@ import io.queuestarter.testkit.Variant;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /** The action on all failing keys meets faults, and ends no record that should run. */
+@Tag("slow")
 @Tag("simulation")
 @ExtendWith(Quiet.class)
 class FailingKeysFaultTests {

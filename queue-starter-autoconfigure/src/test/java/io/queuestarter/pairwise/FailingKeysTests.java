@@ -3,6 +3,7 @@ package io.queuestarter.pairwise;
 import java.util.List;
 import java.util.stream.IntStream;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,6 +20,8 @@ import static org.assertj.core.api.Assertions.assertThat;
  * An ordered queue pauses if many keys fail in a row, so that a bad release leaves no
  * gaps.
  */
+@Tag("slow")
+@Tag("simulation")
 @ExtendWith(Quiet.class)
 class FailingKeysTests {
 

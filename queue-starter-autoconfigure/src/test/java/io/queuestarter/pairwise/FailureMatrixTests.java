@@ -15,6 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Effort;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -28,8 +29,9 @@ import static org.assertj.core.api.Assertions.assertThat;
  * {@code serviceThatAllTenantsShareIsKeptBusy} for a bounded executor</li>
  * </ul>
  */
-@ExtendWith(Quiet.class)
+@Tag("slow")
 @Tag("simulation")
+@ExtendWith(Quiet.class)
 class FailureMatrixTests {
 
 	/** Twenty minutes fill all windows. */
@@ -92,7 +94,6 @@ class FailureMatrixTests {
 	}
 
 	@Test
-	@Tag("slow")
 	void serviceThatFailsAtLengthLeavesNoDeadLetters() {
 		outage(() -> this.world.down.add(FAILING), 100, (trip) -> trip.tenant = FAILING);
 
@@ -109,7 +110,7 @@ class FailureMatrixTests {
 	}
 
 	@Test
-	@Tag("slow")
+	@Variant(of = "serviceThatFailsAtLengthLeavesNoDeadLetters")
 	void outageThatShowsByTheApplicationsOwnExceptionCostsAboutTwoHundredRecords() {
 		this.world.outage = () -> new IllegalStateException("Wrong");
 
@@ -119,7 +120,7 @@ class FailureMatrixTests {
 	}
 
 	@Test
-	@Tag("slow")
+	@Variant(of = "serviceThatFailsAtLengthLeavesNoDeadLetters")
 	void oneOfTwoServicesThatFailsAtLengthHoldsUpNoRecordOfTheOther() {
 		outage(() -> this.world.down.add(FAILING), 100, (trip) -> needsFailingService(trip, 0.3));
 
@@ -128,6 +129,7 @@ class FailureMatrixTests {
 	}
 
 	@Test
+	@Variant(of = "recordsBehindSixtyThatHangDoNotWait")
 	void recordsThatHangAreRetriedAndOthersGoOn() {
 		this.world.hanging.add(FAILING);
 
@@ -149,7 +151,7 @@ class FailureMatrixTests {
 	}
 
 	@Test
-	@Tag("slow")
+	@Variant(of = "serviceThatFailsAtLengthLeavesNoDeadLetters")
 	void poisonDuringAnOutageIsAllThatIsDeadLettered() {
 		outage(() -> this.world.down.add(FAILING), 100, (trip) -> {
 			trip.isPoison = this.random.nextDouble() < 0.1;

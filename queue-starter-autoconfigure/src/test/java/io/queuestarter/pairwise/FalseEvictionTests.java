@@ -15,6 +15,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * With a short session, the group also removes instances that have only paused. Their
  * crash marks stay, because their calls are slow.
  */
+@Tag("slow")
 @Tag("simulation")
 class FalseEvictionTests {
 

@@ -32,8 +32,9 @@ import static org.assertj.core.api.Assertions.assertThat;
  * {@link Rules} checks each of them, too. {@code -Dtest.effort=long} sends ten times as
  * many records.
  */
-@ExtendWith(Quiet.class)
+@Tag("slow")
 @Tag("simulation")
+@ExtendWith(Quiet.class)
 class FeaturePairTests {
 
 	private static final int SCALE = Effort.of(1, 10);
@@ -245,7 +246,7 @@ class FeaturePairTests {
 	}
 
 	@Test
-	@Tag("slow")
+	@Variant(of = "recordsThatWaitForTheirRetryDoNotSuspendPriorities")
 	void retryDelaySurvivesAMoveAndACrash() {
 		long delay = Effort.of(5, 30, 30) * MINUTE;
 		World world = new Setup().start();
@@ -340,6 +341,7 @@ class FeaturePairTests {
 
 	@ParameterizedTest
 	@ValueSource(booleans = { false, true })
+	@Variant(of = "recordsOfAPausedLaneThatWaitForASlotLeaveAFullSideWindow")
 	void serviceThatIsKnownToBeDownHidesNoOtherThatIsNotKnownYet(boolean hasTenants) {
 		World world = (hasTenants ? tenants() : new Setup()).with("circuit-breaker.key-header", "tenant").start();
 		world.down.add("a");
@@ -355,7 +357,7 @@ class FeaturePairTests {
 	}
 
 	@Test
-	@Tag("slow")
+	@Variant(of = "recordsOfAPausedLaneThatWaitForASlotLeaveAFullSideWindow")
 	void largeTenantsShareTheSlotsAndASmallOnePasses() {
 		World world = tenants().start();
 		world.step = 20;
@@ -376,6 +378,7 @@ class FeaturePairTests {
 	}
 
 	@Test
+	@Variant(of = "recordsOfAPausedLaneThatWaitForASlotLeaveAFullSideWindow")
 	void tenantsUseBothInstances() {
 		assertThat(processedByTwoInstances(tenants()))
 			.isGreaterThanOrEqualTo(processedByTwoInstances(new Setup().with("dispatch.max-in-flight", 10)) * 9 / 10);
@@ -462,6 +465,7 @@ class FeaturePairTests {
 	}
 
 	@Test
+	@Variant(of = "mergedRecordsLeaveMostSlotsToNewOnes")
 	void mergedRecordsRunInBatches() {
 		World world = new Setup().withBatches(100).start();
 		deadLetter(world, 1_000 * SCALE);
@@ -493,6 +497,7 @@ class FeaturePairTests {
 
 	@ParameterizedTest
 	@ValueSource(booleans = { false, true })
+	@Variant(of = "recordsThatWaitForTheirRetryDoNotSuspendPriorities")
 	void recordThatComesBackWaitsForHigherPrioritiesUpToTheirLimit(boolean isMerged) {
 		World world = new Setup().withPriorities()
 			.with("priority.max-delta", "30s")
@@ -536,6 +541,7 @@ class FeaturePairTests {
 	}
 
 	@Test
+	@Variant(of = "scheduledRecordChangesNoShareOfPartitions")
 	void movesGiveARecordNoFurtherAttempts() {
 		World world = new Setup().with("ledger.capacity", 20).start();
 		world.run(10_000);
@@ -644,7 +650,7 @@ class FeaturePairTests {
 
 	/** Each record of the one that runs leaves a gap between two of the other. */
 	@Test
-	@Variant(of = "PartialOutageTests#recordsOfAServiceThatIsBackRunAlsoAfterWritesHaveFailed")
+	@Variant(of = "PartialOutageTests#serviceThatHangsForSomeRecordsCostsNone")
 	void commitDescribesAllFinishedRecordsOfTenantsThatAlternate() {
 		World world = tenants().with("circuit-breaker.key-header", "tenant").start();
 		world.down.add("a");
@@ -718,7 +724,7 @@ class FeaturePairTests {
 
 	@ParameterizedTest
 	@Cases(value = "false", variants = "true")
-	@Tag("slow")
+	@Variant(of = "recordsOfAPausedLaneThatWaitForASlotLeaveAFullSideWindow")
 	void largeTenantThatComesLaterGetsItsTurns(boolean hasBatches) {
 		World world = (hasBatches ? tenants().withBatches(10) : tenants()).start();
 		world.step = 20;
@@ -738,7 +744,7 @@ class FeaturePairTests {
 	/** A delay of over a minute leaves at once, a shorter one when the window fills. */
 	@ParameterizedTest
 	@Cases(value = "55", variants = "1800")
-	@Tag("slow")
+	@Variant(of = "recordsOfAPausedLaneThatWaitForASlotLeaveAFullSideWindow")
 	void longRetryDelaysDoNotHoldTheWindowOfASidePartition(int seconds) {
 		World world = new Setup().with("dispatch.tenant-header", "tenant").start();
 		world.isWatched = Effort.HAS_VARIANTS;

@@ -21,14 +21,16 @@ import io.queuestarter.internal.view.report.verdict.Forecast;
 import io.queuestarter.internal.view.report.verdict.LastHour;
 import io.queuestarter.internal.view.report.verdict.Verdict;
 import io.queuestarter.testkit.Cases;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
 /** What the charts and the verdict of two instances say, compared with what happens. */
-@ExtendWith(Quiet.class)
+@Tag("slow")
 @Tag("simulation")
+@ExtendWith(Quiet.class)
 class FiguresTests {
 
 	private World world;
@@ -127,6 +129,7 @@ class FiguresTests {
 	/** The queue finishes 20 records a second, and after a change of its limit 40. */
 	@ParameterizedTest
 	@Cases(value = "resume", variants = { "start", "rebalance", "outage", "limit", "burst" })
+	@Variant(of = "backlogWithAPausedPartShrinksButHasNoEnd")
 	void forecastIsTrueOrNotKnownYet(String event) {
 		Setup setup = new Setup().with("dispatch.max-in-flight", 5);
 		start(setup);
@@ -233,8 +236,10 @@ class FiguresTests {
 	}
 
 	@ParameterizedTest
-	@Cases(value = { "unordered, 1, false", "key, 3, false" }, variants = { "key, 1, false", "partition, 1, false",
-			"latest, 1, false", "unordered, 3, false", "unordered, 1, true" })
+	@Cases(value = { "unordered, 1, false", "key, 3, false" },
+			variants = { "key, 1, false", "partition, 1, false", "latest, 1, false", "unordered, 3, false",
+					"unordered, 1, true" })
+	@Variant(of = "busyKeyWithSlowCallsIsNotBehindIfOnlyItsLatestRecordRuns")
 	void callsWithinTheirTimeoutAreGood(String ordering, int batch, boolean isExtended) {
 		Setup setup = new Setup().with("ordering", ordering).with("timeout", isExtended ? "30s" : "150s");
 		start((batch > 1) ? setup.withBatches(batch) : setup);
@@ -254,6 +259,7 @@ class FiguresTests {
 
 	@ParameterizedTest
 	@Cases(value = "key", variants = { "unordered", "partition" })
+	@Variant(of = "busyKeyWithSlowCallsIsNotBehindIfOnlyItsLatestRecordRuns")
 	void backlogBehindLongCallsIsOnlyABacklog(String ordering) {
 		start(new Setup().with("ordering", ordering).with("timeout", "150s").with("dispatch.max-in-flight", 5));
 		this.world.send(2_000, (trip, number) -> {

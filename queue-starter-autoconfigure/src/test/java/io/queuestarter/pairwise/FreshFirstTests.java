@@ -8,6 +8,7 @@ import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -21,11 +22,14 @@ import io.queuestarter.internal.engine.consumer.host.LogBounds;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Effort;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 /** New records pass a backlog, in the simulation. */
+@Tag("slow")
+@Tag("simulation")
 @ExtendWith(Quiet.class)
 class FreshFirstTests {
 
@@ -75,6 +79,7 @@ class FreshFirstTests {
 	@ParameterizedTest
 	@CsvSource({ "1, 0, 100, 100", "3, 0, 100, 100", "8, 0, 100, 100", "50, 0, 100, 100", "250, 40, 100, 100",
 			"50, 0, 100, 1000", "50, 0, 1000, 100" })
+	@Variant(of = "backlogGetsEveryFreeSlot")
 	void backlogKeepsAFifthAndNoMore(int slots, int rate, long oldMillis, long newMillis) {
 		Setup setup = Shop.setup(1, 2, slots).with("fresh-first.after", "100s");
 		Shop shop = new Shop((rate > 0) ? setup.with("dispatch.rate.records", rate) : setup, 8_000,
@@ -132,6 +137,7 @@ class FreshFirstTests {
 	}
 
 	@Test
+	@Variant(of = "recordsThatArriveWithOldTimestampsAreABacklogToo")
 	void gapsAndMemoryStayBoundedWhileNewRecordsAloneAreTooMany() {
 		Shop shop = new Shop(Shop.setup(1, 1, 5).with("fresh-first.after", "2s"), 2_000, Shop.taking(100));
 		shop.sell(150, 120);
@@ -144,6 +150,7 @@ class FreshFirstTests {
 
 	@ParameterizedTest
 	@Cases(value = "true", variants = "false")
+	@Variant(of = "recordsThatArriveWithOldTimestampsAreABacklogToo")
 	void newRecordsGoFirstAfterAnOutageOrPause(boolean isOutage) {
 		Shop shop = new Shop(Shop.setup(1, 1, 10).with("fresh-first.after", "5s"), 0, Shop.taking(200));
 		shop.sell(10, 5);
@@ -204,6 +211,7 @@ class FreshFirstTests {
 	}
 
 	@Test
+	@Variant(of = "FeaturePairTests#recordsOfAPausedLaneThatWaitForASlotLeaveAFullSideWindow")
 	void slowLaneThatFillsTheWindowIsPassedToo() {
 		Setup setup = new Setup().on(1, 1).with("dispatch.max-in-flight", 10).withLanes();
 		Shop shop = new Shop(setup, 40_000, (trip, number) -> {
@@ -374,6 +382,7 @@ class FreshFirstTests {
 
 	@ParameterizedTest
 	@Cases(value = { "true, 100", "false, 5" }, variants = { "true, 5", "false, 100" })
+	@Variant(of = "newRecordsDoNotHideADeadlyOneBehindOneThatHangs")
 	void deadlyRecordIsFoundInBothPlaces(boolean isOld, int perSecond) {
 		Shop shop = new Shop(Shop.setup(1, 1, 20).with("fresh-first.after", "110s"), 30_000, Shop.taking(100));
 		shop.sell(perSecond, 10);

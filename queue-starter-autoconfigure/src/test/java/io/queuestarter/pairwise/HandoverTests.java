@@ -7,6 +7,7 @@ import java.util.stream.IntStream;
 
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,6 +25,8 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Partitions move without waiting for their slow calls. These are neither interrupted nor
  * repeated, and no failure loses their records.
  */
+@Tag("slow")
+@Tag("simulation")
 @ExtendWith(Quiet.class)
 class HandoverTests {
 

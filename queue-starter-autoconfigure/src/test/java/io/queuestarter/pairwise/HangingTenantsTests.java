@@ -11,6 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 
 import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Effort;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -33,8 +34,10 @@ class HangingTenantsTests {
 	private World world;
 
 	@ParameterizedTest
-	@Cases(value = { "50, blocks, idle, 1", "50, mixed, active, 1" }, variants = { "1, blocks, active, 1",
-			"12, blocks, active, 1", "12, mixed, idle, 1", "12, blocks, idle, 2", "100, mixed, idle, 1" })
+	@Cases(value = { "50, blocks, idle, 1", "50, mixed, active, 1" },
+			variants = { "1, blocks, active, 1", "12, blocks, active, 1", "12, mixed, idle, 1", "12, blocks, idle, 2",
+					"100, mixed, idle, 1" })
+	@Variant(of = "timeoutsOfTheHandlersOwnClientLeaveSlots")
 	void healthyRecordsWaitOnlyForTheCopying(int tenants, String layout, String before, int instances) {
 		start(this.setup.on(instances, instances));
 		if (before.equals("active")) {

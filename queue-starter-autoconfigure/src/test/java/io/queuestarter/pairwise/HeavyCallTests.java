@@ -3,6 +3,7 @@ package io.queuestarter.pairwise;
 import java.util.List;
 import java.util.function.BiConsumer;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,6 +18,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * If the number of calls has crashed the process, it rises only while the heap has room.
  */
+@Tag("slow")
+@Tag("simulation")
 @ExtendWith(Quiet.class)
 class HeavyCallTests {
 
@@ -48,6 +51,7 @@ class HeavyCallTests {
 
 	@ParameterizedTest
 	@Cases(value = "batch.size, 200", variants = { "batch.size, 10", "dispatch.max-in-flight, 2500" })
+	@Variant(of = "ownerThatSearchesSurvivesTheBacklog")
 	void itSurvivesWithOtherSettings(String key, String value) {
 		start(new Setup().on(1, 4).with(key, value));
 
@@ -87,6 +91,7 @@ class HeavyCallTests {
 	}
 
 	@Test
+	@Variant(of = "lanesShareTheRoomAlsoIfEachHadItAlone")
 	void lightLaneGetsAllItsSlotsOnceTheHeavyOneHasFinished() {
 		start(new Setup().on(1, 2).withLanes().with("lanes.named.test.dispatch.max-in-flight", 120));
 		this.world.step = 200;

@@ -26,8 +26,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * A held key loses no record to retention, and is given up no earlier than that needs.
  */
-@ExtendWith(Quiet.class)
+@Tag("slow")
 @Tag("simulation")
+@ExtendWith(Quiet.class)
 class HeldKeyRetentionTests {
 
 	private static final String MAIN = "heldRecordBecomesALetterBeforeItsDeletionAndItsFollowersRun";

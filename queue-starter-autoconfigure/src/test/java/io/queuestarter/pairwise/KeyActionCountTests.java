@@ -16,6 +16,7 @@ import io.queuestarter.internal.control.commands.Command;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /** An action on a key reports the records that it has ended, and its own end. */
+@Tag("slow")
 @Tag("simulation")
 @ExtendWith(Quiet.class)
 class KeyActionCountTests {

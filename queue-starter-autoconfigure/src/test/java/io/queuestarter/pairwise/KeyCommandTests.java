@@ -27,6 +27,7 @@ import io.queuestarter.internal.control.commands.OneTimeCommands;
 import io.queuestarter.internal.engine.admission.KeyOutcome;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.testkit.Cases;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
@@ -47,6 +48,7 @@ class KeyCommandTests {
 	@CsvSource({ "true,plain", "false,plain", "true,batches", "false,batches", "true,paused", "false,paused",
 			"true,running", "true,dropped", "false,dropped", "true,deferred", "false,deferred", "true,outage",
 			"false,outage" })
+	@Variant(of = "nextOwnerCarriesOutACommandForARecordThatItHasNotReadYet")
 	void allRecordsEndInOrderAndLaterOnesRun(boolean skips, String state) {
 		start(state);
 		if (state.equals("paused")) {
@@ -216,6 +218,7 @@ class KeyCommandTests {
 	@Tag("slow")
 	@ParameterizedTest
 	@Cases(value = "true", variants = "false")
+	@Variant(of = "nextOwnerContinuesAndRunsNoCoveredRecord")
 	void sixtyActionsEndAndTheStoppedPartitionContinues(boolean skips) {
 		this.world = ordered().on(2, 1).start();
 		this.world.isWatched = false;

@@ -9,6 +9,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.testkit.Cases;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -47,6 +48,7 @@ class KeyMemoryTests {
 
 	@ParameterizedTest
 	@ValueSource(ints = { 1, 3 })
+	@Variant(of = "keysThatFillTheMemoryAreDeferredInsteadOfDropped")
 	void busyKeysLeaveMemoryForAnotherPartition(int keysPerPartition) {
 		World world = Ledgers.start(Ledgers.strict().on(1, 3));
 		List<Trip> busy = world.send(3_000, (trip, number) -> {
@@ -92,6 +94,7 @@ class KeyMemoryTests {
 
 	@ParameterizedTest
 	@CsvSource({ "64,5,20000,40", "64,32,2600,15", "70,32,2400,1" })
+	@Variant(of = "keysThatFillTheMemoryAreDeferredInsteadOfDropped")
 	void keysThatFillTheMemoryLeaveEntriesForThoseThatFillTheWindow(int keys, int recordsPerKey, int bytes,
 			int laterKeys) {
 		World world = Ledgers.start(Ledgers.strict());
@@ -130,6 +133,7 @@ class KeyMemoryTests {
 
 	@ParameterizedTest
 	@Cases(value = { "key,8,false", "key,2000,true" }, variants = { "key,2000,false", "key,8,true" })
+	@Variant(of = "HeldTenantsTests#slowTenantKeepsItsSlotsAndStopsNoOther")
 	void slowProviderDoesNotDelayAnother(String ordering, int bytes, boolean isDown) {
 		World world = Ledgers.start(new Setup().with("ordering", ordering).with("dispatch.tenant-header", "tenant"));
 		world.step = 20;

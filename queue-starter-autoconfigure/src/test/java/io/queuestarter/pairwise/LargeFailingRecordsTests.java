@@ -16,14 +16,16 @@ import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.testkit.Cases;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * The first records of failing keys wait in the log if they would fill the memory.
  */
-@ExtendWith(Quiet.class)
+@Tag("slow")
 @Tag("simulation")
+@ExtendWith(Quiet.class)
 class LargeFailingRecordsTests {
 
 	private static final int LARGE = 150_000;
@@ -40,6 +42,7 @@ class LargeFailingRecordsTests {
 			"7,150000,10,batches", "40,150000,2,lanes", "40,150000,2,tenants", "40,150000,2,capacity",
 			"40,150000,2,no side topic", "40,150000,2,letters", "120,150000,1,partitions", "40,150000,2,deployment",
 			"40,150000,2,crash", "40,150000,1,no key", "40,150000,1,delay" })
+	@Variant(of = "fetchedRetriesFailNoBatchOfHealthyRecords")
 	void healthyKeysRun(int keys, int bytes, int recordsPerKey, String feature) {
 		Setup setup = switch (feature) {
 			case "batches" -> ordered().withBatches(20);
@@ -80,6 +83,7 @@ class LargeFailingRecordsTests {
 	/** A new owner reads the first record of each deferred key at once. */
 	@ParameterizedTest
 	@Cases(value = "true", variants = "false")
+	@Variant(of = "fetchedRetriesFailNoBatchOfHealthyRecords")
 	void deferredKeysGiveUpTheirFirstRecords(boolean isDeployed) {
 		this.world = Ledgers.start(ordered());
 		List<Trip> failing = sendFailing(40, 1_000, (trip, number) -> trip.bytes = (number < 40) ? LARGE : 8);
@@ -114,6 +118,7 @@ class LargeFailingRecordsTests {
 	/** The simulation's retry delays end at six seconds. */
 	@ParameterizedTest
 	@Cases(value = "40,true", variants = { "40,false", "500,true" })
+	@Variant(of = "retriesThatHangLeaveHalfOfTheMemory")
 	void retriesAreOnTime(int keys, boolean hasBacklog) {
 		this.world = Ledgers.start(ordered());
 		List<Trip> failing = sendFailing(keys, 1, (trip, number) -> trip.millis = 50);
@@ -178,6 +183,7 @@ class LargeFailingRecordsTests {
 	@ParameterizedTest
 	@Cases(value = { "pause,1", "rebalance,20", "retry,1", "compaction,1" },
 			variants = { "pause,20", "rebalance,1", "retry,20", "compaction,20" })
+	@Variant(of = "recordsBecomeLettersBeforeTheirDeletion")
 	void droppedFirstRecordsKeepTheirOrder(String event, int batch) {
 		Setup setup = ordered().on(1, 2).withReports();
 		this.world = Ledgers.start((batch > 1) ? setup.withBatches(batch) : setup);

@@ -17,10 +17,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.view.search.RecordOutcome;
 import io.queuestarter.testkit.Cases;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 /** With {@code ordering = "latest"}, only the newest record of a key runs. */
+@Tag("slow")
 @Tag("simulation")
 @ExtendWith(Quiet.class)
 class LatestTests {
@@ -30,7 +32,6 @@ class LatestTests {
 	private World world;
 
 	@ParameterizedTest
-	@Tag("slow")
 	@Cases(value = { "10000, 1, shuffled" },
 			variants = { "10000, 4, rounds", "10000, 1, blocks", "40000, 1, rounds", "40000, 2, shuffled" })
 	void backlogTakesAboutOneWriteForEachKey(int keys, int partitions, String layout) {
@@ -57,7 +58,6 @@ class LatestTests {
 	}
 
 	@ParameterizedTest
-	@Tag("slow")
 	@Cases(value = "150000, 250", variants = "2000, 7")
 	void backlogIsReadFirstWhileThatSavesCalls(int keys, int slotsAfterTwoSeconds) {
 		start(this.setup.with("buffer.max-records", 1_000_000));
@@ -150,7 +150,7 @@ class LatestTests {
 	}
 
 	@Test
-	@Tag("slow")
+	@Variant(of = "backlogIsReadFirstWhileThatSavesCalls")
 	void correctionsOfThousandsOfKeysAreReadBeyondTheWindow() {
 		start(this.setup);
 		this.world.isWatched = false;
@@ -233,6 +233,7 @@ class LatestTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "fault", "outage", "timeout" })
+	@Variant(of = "keyThatChangesOftenGetsItsTurnBehindALongLine")
 	void busyKeyThatAlwaysFailsPausesNoOther(String kind) {
 		start(this.setup.with("timeout", "1s"));
 		this.world.isWatched = false;
@@ -272,8 +273,8 @@ class LatestTests {
 
 	/** The commit cannot list all superseded records, and an instance leaves or dies. */
 	@ParameterizedTest
-	@Tag("slow")
 	@Cases(value = "leaves", variants = "crashes")
+	@Variant(of = "backlogTakesAboutOneWriteForEachKey")
 	void nextOwnerEndsEachKeyWithItsNewestRecord(String how) {
 		this.world = this.setup.on(2, 1).start();
 		this.world.isWatched = false;

@@ -2,15 +2,20 @@ package io.queuestarter.pairwise;
 
 import java.util.List;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * Calls of minutes do not make a slow start or a crash search last for hours.
  */
+@Tag("slow")
+@Tag("simulation")
 @ExtendWith(Quiet.class)
 class LongCallTests {
 
@@ -56,6 +61,7 @@ class LongCallTests {
 
 	@ParameterizedTest
 	@CsvSource({ "1, 120, 0, 7, 3", "3, 120, 0, 7, 5", "1, 0, 60000, 8, 10", "1, 20, 3000, 12, 240" })
+	@Variant(of = "halfHaveBegunSoonAfterUnrelatedKills")
 	void deadlyRecordIsStillFound(int partitions, int place, long deadlyMillis, int mostCrashes, long mostMinutes) {
 		World world = start(new Setup().on(1, partitions));
 		world.step = (mostMinutes > 10) ? 1_000 : 100;

@@ -9,6 +9,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -24,6 +25,7 @@ class LongWaitTests {
 
 	@ParameterizedTest
 	@ValueSource(booleans = { false, true })
+	@Variant(of = "requestedDelayDoesNotStopItsPartitionAfterAFailedWrite")
 	void requestedDelayOutlivesItsInstanceWithItsAttempts(boolean isKilled) {
 		World world = new Setup().start();
 		Trip trip = sendDelayed(world, 99);
@@ -49,6 +51,7 @@ class LongWaitTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "unordered", "key" })
+	@Variant(of = "requestedDelayDoesNotStopItsPartitionAfterAFailedWrite")
 	void requestedDelayEndsInMemoryIfTheRecordCannotMove(String ordering) {
 		World world = new Setup().with("ordering", ordering).start();
 		world.kafka.refuses = (topic) -> ordering.equals("unordered");

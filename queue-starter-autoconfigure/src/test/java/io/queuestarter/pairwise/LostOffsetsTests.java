@@ -14,6 +14,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,6 +26,7 @@ import io.queuestarter.internal.base.names.ReportPartitions;
 import io.queuestarter.internal.engine.consumer.host.OffsetReset;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.LogLines;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -32,6 +34,8 @@ import static org.assertj.core.api.Assertions.assertThat;
  * The offsets of the group are deleted, reset or left behind, while its side and schedule
  * topics hold copies.
  */
+@Tag("slow")
+@Tag("simulation")
 @ExtendWith(Quiet.class)
 class LostOffsetsTests {
 
@@ -45,6 +49,7 @@ class LostOffsetsTests {
 
 	@ParameterizedTest
 	@ValueSource(ints = { 1, 2 })
+	@Variant(of = "recordThatBecameDueWhileNoInstanceRanIsNotSkipped")
 	void finishedCopiesAreSkippedWithTheirSourceAndWaitingOnesRunOnce(int instances) {
 		start(instances);
 		List<Trip> retried = this.world.send(4, (trip, number) -> trip.retryAfter = 200_000);

@@ -12,13 +12,16 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import io.queuestarter.testkit.Variant;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * Records that retention deletes are counted exactly, or given as a range that holds.
  */
-@ExtendWith(Quiet.class)
+@Tag("slow")
 @Tag("simulation")
+@ExtendWith(Quiet.class)
 class LostRecordsTests {
 
 	private static final int RECORDS = 40_000;
@@ -31,6 +34,7 @@ class LostRecordsTests {
 
 	@ParameterizedTest
 	@CsvSource({ "early,1,true", "early,1,false", "late,1,true", "late,1,false", "early,20,true", "late,20,false" })
+	@Variant(of = "recordsThatTheNewOwnerSkipsAreCounted")
 	void countIsExactOnceTheKeysHaveCaughtUp(String spread, int keys, boolean isTakenOver) {
 		defer(keys, spread.equals("early") ? (number) -> number < 7_501 || number >= RECORDS - keys
 				: (number) -> number < keys || (number >= 15_000 && number % 3 == 0));

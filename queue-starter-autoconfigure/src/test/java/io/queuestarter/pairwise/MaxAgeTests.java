@@ -3,6 +3,7 @@ package io.queuestarter.pairwise;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,6 +20,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /** No attempt starts for a record that has been due for longer than {@code max-age}. */
+@Tag("slow")
+@Tag("simulation")
 @ExtendWith(Quiet.class)
 class MaxAgeTests {
 

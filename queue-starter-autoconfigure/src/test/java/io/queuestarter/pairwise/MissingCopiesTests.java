@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import io.queuestarter.internal.engine.consumer.host.OffsetReset;
 import io.queuestarter.internal.view.report.verdict.Verdict;
 import io.queuestarter.testkit.Cases;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -68,6 +69,7 @@ class MissingCopiesTests {
 	}
 
 	@Test
+	@Variant(of = "findingLastsUntilTheTopicsAreCopied")
 	void recordsRunAfterAResetAndTheCommandEndsTheFindingButNoPause() {
 		failOver(() -> {
 			this.kafka.delete(World.SIDE);
@@ -103,6 +105,7 @@ class MissingCopiesTests {
 
 	/** Each new consumer logs a hundred lines. */
 	@Test
+	@Variant(of = "findingLastsUntilTheTopicsAreCopied")
 	void repeatedSearchForTheCopiesCreatesNoConsumers() {
 		failOver(() -> {
 			this.kafka.delete(SCHEDULE);
@@ -124,6 +127,7 @@ class MissingCopiesTests {
 	}
 
 	@Test
+	@Variant(of = "copiesInTopicsOfAnEarlierNameAreNotMissed")
 	void topicsWithoutWaitingCopiesAreNotMissed() {
 		this.world.run(260_000);
 		failOver(() -> List.of(World.SIDE, SCHEDULE).forEach(this.kafka::delete));

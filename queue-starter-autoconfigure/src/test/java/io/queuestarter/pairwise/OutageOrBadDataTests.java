@@ -11,6 +11,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Effort;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -26,6 +27,7 @@ class OutageOrBadDataTests {
 
 	@ParameterizedTest
 	@Cases(value = { "unordered", "key" }, variants = "partition")
+	@Variant(of = "longOutageDeadLettersNoneOfAFewRecords")
 	void unreadableRecordsHoldUpNobody(String ordering) {
 		// An ordered queue retries an unreadable record up to its limit.
 		World world = new Setup().with("ordering", ordering)
@@ -45,6 +47,7 @@ class OutageOrBadDataTests {
 	}
 
 	@Test
+	@Variant(of = "unreadableRecordsWithoutADeadLetterTopicAreTriedOnceASecondDuringAPause")
 	void unreadableRecordsDoNotProlongAPause() {
 		World world = new Setup().start();
 		world.down.add("a");
@@ -94,6 +97,7 @@ class OutageOrBadDataTests {
 
 	@ParameterizedTest
 	@Cases(value = "1", variants = "2")
+	@Variant(of = "longOutageDeadLettersNoneOfAFewRecords")
 	void serviceThatHangsDeadLettersNoneOfAFewKeys(int instances) {
 		World world = new Setup().on(instances, 2).with("ordering", "key").start();
 		world.step = 500;
@@ -111,6 +115,7 @@ class OutageOrBadDataTests {
 	}
 
 	@Test
+	@Variant(of = "longOutageDeadLettersNoneOfAFewRecords")
 	void recordsThatHangInEveryKeyAreDeadLetteredIfNoOutageIsAwaited() {
 		World world = new Setup().with("ordering", "key")
 			.with("retry.max-attempts", 10)
@@ -130,6 +135,7 @@ class OutageOrBadDataTests {
 	}
 
 	@Test
+	@Variant(of = "longOutageDeadLettersNoneOfAFewRecords")
 	void recordsThatHangOneAfterAnotherAreDeadLettered() {
 		World world = new Setup().with("ordering", "partition").with("retry.max-attempts", 10).start();
 		world.step = 2_000;
@@ -163,6 +169,7 @@ class OutageOrBadDataTests {
 
 	@ParameterizedTest
 	@CsvSource({ "250, 300", "1, 5000" })
+	@Variant(of = "recordsThatAlwaysLookLikeAnOutageAreDeadLetteredOnceAnotherSucceeds")
 	void giveUpAlsoTakesTheTrialAndTheRecordsThatWaitForItsSlot(int slots, long millis) {
 		World world = new Setup().with("dispatch.max-in-flight", slots).start();
 		world.isWatched = false;
@@ -220,6 +227,7 @@ class OutageOrBadDataTests {
 	}
 
 	@Test
+	@Variant(of = "longOutageDeadLettersNoneOfAFewRecords")
 	void recordThatFailsAloneDoesNotStopItsPartitionForGood() {
 		World world = new Setup().with("ordering", "partition").with("retry.give-up-after", "1h").start();
 		world.step = 1_000;

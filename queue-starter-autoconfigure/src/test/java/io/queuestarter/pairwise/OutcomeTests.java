@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.function.BiConsumer;
 
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,6 +20,7 @@ import io.queuestarter.internal.view.search.Hit;
 import io.queuestarter.internal.view.search.Query;
 import io.queuestarter.internal.view.search.RecordOutcome;
 import io.queuestarter.testkit.Cases;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -26,12 +28,15 @@ import static org.assertj.core.api.Assertions.assertThat;
  * What the verdict and the search say about records that end without their handler, on
  * two instances.
  */
+@Tag("slow")
+@Tag("simulation")
 @ExtendWith(Quiet.class)
 class OutcomeTests {
 
 	private World world;
 
 	@Test
+	@Variant(of = "recordsOfOtherLanesAreNotProcessed")
 	void renamedFieldIsBadWithinAMinuteAndUntilRecordsSucceedAgain() {
 		start(new Setup());
 		traffic(70, 20, (trip, number) -> trip.isUnreadable = false);
@@ -86,6 +91,7 @@ class OutcomeTests {
 	}
 
 	@Test
+	@Variant(of = "busyTopicDoesNotHideOneThatFails")
 	void fewBadRecordsOnAQuietQueuePageNobodyButALongRowDoes() {
 		start(new Setup());
 		for (int count = 1; count <= 11; count++) {
@@ -99,6 +105,7 @@ class OutcomeTests {
 
 	@ParameterizedTest
 	@CsvSource({ "20, false", "30, true" })
+	@Variant(of = "renamedFieldThatThrowsInTheHandlerIsNamedBesideItsPause")
 	void lateFailuresAreJudgedByTheirTrueShare(int percent, boolean pages) {
 		start(new Setup());
 		this.world.isWatched = false;
@@ -113,6 +120,7 @@ class OutcomeTests {
 
 	@ParameterizedTest
 	@CsvSource({ "0, 0", "600, 0", "600, 1", "3000, 0", "3000, 1" })
+	@Variant(of = "recordsOfOtherLanesAreNotProcessed")
 	void fewBadRecordsOfABurstPageNobodyAlthoughTheyEndLast(int millis, int laterPerSecond) {
 		start(new Setup());
 		this.world.send(2_000, (trip, number) -> {
@@ -129,6 +137,7 @@ class OutcomeTests {
 	}
 
 	@Test
+	@Variant(of = "earlierSuccessOnAnyInstanceDoesNotHideThatNothingIsProcessed")
 	void quietZoneIsHealthyAndSaysWhoseRecordsItHasSeen() {
 		start(new Setup().withLanes().with("lanes.serve", "default").with("lanes.on-foreign", "skip"));
 		this.world.isWatched = false;
@@ -289,6 +298,7 @@ class OutcomeTests {
 
 	@ParameterizedTest
 	@Cases(value = { "unordered, 55000", "key, 300000" }, variants = "unordered, 3600000")
+	@Variant(of = "fewSuccessesDoNotHideLongRetriesAndARestartDoesNotEither")
 	void retryAllEndsEachRetryDelayOnceAndNoSchedule(String ordering, long delay) {
 		start(new Setup().with("ordering", ordering));
 		List<Trip> scheduled = this.world.send(10, (trip, number) -> trip.due = Math.max(delay, 300_000));

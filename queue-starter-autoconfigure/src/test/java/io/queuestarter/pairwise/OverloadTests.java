@@ -21,8 +21,9 @@ import static org.assertj.core.api.Assertions.assertThat;
  * With default settings, a backlog does not crush a small service, and nothing else
  * lowers the limit for long.
  */
-@ExtendWith(Quiet.class)
+@Tag("slow")
 @Tag("simulation")
+@ExtendWith(Quiet.class)
 class OverloadTests {
 
 	private static final long MINUTE = 60_000;
@@ -39,6 +40,7 @@ class OverloadTests {
 	}
 
 	@Test
+	@Variant(of = "serviceWhoseClientTimesOutIsKeptBusy")
 	void timeoutThatHasLostItsCauseCountsToo() {
 		SmallService service = new SmallService(10, () -> 500);
 		service.clientTimeout = 5_000;
@@ -49,7 +51,7 @@ class OverloadTests {
 
 	@ParameterizedTest
 	@Cases(value = "4", variants = { "1", "10" })
-	@Tag("slow")
+	@Variant(of = "serviceWhoseClientTimesOutIsKeptBusy")
 	void serviceThatOnlyTheQueueTimesOutIsKeptBusy(int instances) {
 		SmallService service = new SmallService(4, () -> 1_000);
 
@@ -59,8 +61,7 @@ class OverloadTests {
 	/** Some instances see only timeouts, as if each of their tenants hung. */
 	@ParameterizedTest
 	@CsvSource({ "4, 5", "1, 5" })
-	@Variant(of = "serviceThatOnlyTheQueueTimesOutIsKeptBusy")
-	@Tag("slow")
+	@Variant(of = "serviceWhoseClientTimesOutIsKeptBusy")
 	void serviceThatTenantsShareIsKeptBusy(int instances, int tenants) {
 		World world = idle(new Setup().with("dispatch.tenant-header", "tenant"), instances);
 		SmallService service = new SmallService(4, () -> 1_000);
@@ -76,7 +77,7 @@ class OverloadTests {
 	}
 
 	@Test
-	@Tag("slow")
+	@Variant(of = "serviceWhoseClientTimesOutIsKeptBusy")
 	void instancesThatJoinOneAfterAnotherKeepItBusy() {
 		World world = idle(new Setup(), 1);
 		for (int count = 1; count < 4; count++) {
@@ -88,7 +89,7 @@ class OverloadTests {
 
 	@ParameterizedTest
 	@Cases(value = "1", variants = "10")
-	@Tag("slow")
+	@Variant(of = "quickCallsOfAnotherServiceDoNotHideAnOverload")
 	void recordsThatCallNoServiceDoNotHideAnOverload(int instances) {
 		World world = idle(new Setup(), instances);
 		SmallService service = new SmallService(10, () -> 500);
@@ -119,6 +120,7 @@ class OverloadTests {
 
 	@ParameterizedTest
 	@CsvSource({ "1, 5", "1, 45", "2, 20" })
+	@Variant(of = "FailureMatrixTests#recordsBehindSixtyThatHangDoNotWait")
 	void recordsThatAlwaysHangDoNotSlowTheRest(int instances, int hanging) {
 		World world = idle(new Setup(), instances);
 		SmallService never = new SmallService(UNLIMITED, () -> 60 * MINUTE);
@@ -134,6 +136,7 @@ class OverloadTests {
 	}
 
 	@Test
+	@Variant(of = "recordsThatTimeOutTogetherAreNotDeadLettered")
 	void recordGetsPastThoseThatHangInAllSlots() {
 		World world = idle(new Setup().with("retry.give-up-after", "5m"), 1);
 		SmallService never = new SmallService(UNLIMITED, () -> 60 * MINUTE);
@@ -154,7 +157,7 @@ class OverloadTests {
 	@ParameterizedTest
 	@Cases(value = { "1000, 1, 5000, 0", "1000, 1, 5000, 20000" },
 			variants = { "300, 1.5, 5000, 0", "15000, 0.6, 30000, 0" })
-	@Tag("slow")
+	@Variant(of = "serviceWhoseClientTimesOutIsKeptBusy")
 	void serviceWithASlowTailKeepsTheLimit(long median, double spread, long timeout, long hangsUntil) {
 		World world = idle(new Setup(), 1);
 		Random random = new Random(1);
@@ -188,7 +191,6 @@ class OverloadTests {
 
 	@ParameterizedTest
 	@CsvSource({ "1, 0", "2, 2", "10, 6" })
-	@Tag("slow")
 	void instancesWithoutTimeoutsReachTheirMaximumInAFewRounds(int instances, int rounds) {
 		World world = idle(new Setup(), instances);
 		assertThat(world.instances).allMatch((instance) -> instance.queue.figures().limit() == 250);
@@ -219,7 +221,7 @@ class OverloadTests {
 	}
 
 	@Test
-	@Tag("slow")
+	@Variant(of = "serviceWhoseClientTimesOutIsKeptBusy")
 	void instancesThatCheckForALineDoNotOverloadTheServiceAgain() {
 		World world = idle(new Setup(), 4);
 		SmallService service = new SmallService(10, () -> 500);
@@ -259,7 +261,6 @@ class OverloadTests {
 	}
 
 	@Test
-	@Tag("slow")
 	void quickCallsOfAnotherServiceDoNotHideAnOverload() {
 		World world = idle(new Setup(), 1);
 		SmallService service = new SmallService(10, () -> 500);
@@ -275,6 +276,7 @@ class OverloadTests {
 	}
 
 	@Test
+	@Variant(of = "queueStartsSlowlyAfterAPauseAndIsSoonBackAtItsMaximum")
 	void limitComesBackAfterAServiceHungThatIsSlowAnyway() {
 		World world = idle(new Setup(), 1);
 		long recovery = world.millis() + 3 * MINUTE;
@@ -288,7 +290,7 @@ class OverloadTests {
 
 	@ParameterizedTest
 	@Cases(value = { "2000, 50", "2000, 10000" }, variants = { "20000, 50", "20000, 10000" })
-	@Tag("slow")
+	@Variant(of = "AdaptiveLimitTests#findsTheBestLimitAndFollowsTheService")
 	void adaptiveLimitSuitsSlowHandlers(long millis, int workers) {
 		World world = idle(new Setup().with("dispatch.adaptive.enabled", true), 1);
 		world.step = millis / 100;

@@ -15,6 +15,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.slf4j.Logger;
@@ -28,9 +29,10 @@ import static org.assertj.core.api.Assertions.fail;
 /**
  * Runs the real engine with every pair of features, on one to three instances.
  * {@code -Dqueue.life=<seed>} repeats one life, with its log. {@code -Dqueue.seed=<seed>}
- * sets the first of all. Without variants, it ends once each pair has met and no rule is
- * blind.
+ * sets the first of all. Without variants, it ends once each pair has met.
  */
+@Tag("slow")
+@Tag("simulation")
 @ExtendWith(Quiet.class)
 class PairwiseSimulationTests {
 
@@ -54,7 +56,7 @@ class PairwiseSimulationTests {
 	void rulesHoldInEveryLifeAndNoneIsBlind() {
 		Long only = Long.getLong("queue.life");
 		long[] required = (only != null) ? new long[] { only } : requiredSeeds().toArray();
-		long[] seeds = (only != null) ? required : withCalmLives(required);
+		long[] seeds = (only != null || IS_SHORT) ? required : withCalmLives(required);
 		List<String> failures = new ArrayList<>();
 		Coverage coverage = new Coverage();
 		Coverage withFaults = Coverage.ofLivesWithFaults();
@@ -108,11 +110,10 @@ class PairwiseSimulationTests {
 
 	/**
 	 * The plainest lives with faults follow the required ones, and then calm lives. Each
-	 * kind runs only while its own floor is missed. A full run has used all its seeds, so
-	 * it continues with the next ones.
+	 * kind runs only while its own floor is missed.
 	 */
 	private static long[] withCalmLives(long[] required) {
-		LongStream unused = IS_SHORT ? seeds() : seeds().map((seed) -> seed + LIVES);
+		LongStream unused = seeds().map((seed) -> seed + LIVES);
 		LongStream further = LongStream.concat(plainestFirst(unused), seeds().map((seed) -> -seed));
 		return LongStream.concat(LongStream.of(required), further).distinct().toArray();
 	}

@@ -56,6 +56,7 @@ class PartialOutageTests {
 
 	@ParameterizedTest
 	@Cases(value = "1000, 10", variants = { "200, 10", "1000, 5", "1000, 50", "20000, 10" })
+	@Variant(of = "serviceThatHangsForSomeRecordsCostsNone")
 	void serviceThatHangsCostsNoneOfABacklog(int count, int percent) {
 		World world = start(new Setup());
 		SmallService service = hangingUntil(world, 10 * MINUTE);
@@ -70,6 +71,7 @@ class PartialOutageTests {
 	}
 
 	@Test
+	@Variant(of = "serviceThatHangsForSomeRecordsCostsNone")
 	void nextOwnerSparesRecordsThatWereMoved() {
 		World world = start(new Setup().with("ledger.capacity", 2_000));
 		flow(world, 300, 10, hangingUntil(world, 20 * MINUTE));
@@ -85,6 +87,7 @@ class PartialOutageTests {
 	}
 
 	@Test
+	@Variant(of = "serviceThatHangsForSomeKeysCostsNone")
 	void serviceOfATenantWithOneSlotCostsNone() {
 		World world = start(
 				new Setup().with("dispatch.tenant-header", "tenant").with("dispatch.tenant-max-in-flight", 1));
@@ -102,6 +105,7 @@ class PartialOutageTests {
 	}
 
 	@Test
+	@Variant(of = "recordsAreGivenUpAsInAnyOutage")
 	void outageOutlastsTheTraffic() {
 		World world = start(new Setup());
 		SmallService service = hangingUntil(world, 10 * MINUTE);
@@ -114,6 +118,7 @@ class PartialOutageTests {
 
 	@ParameterizedTest
 	@Cases(value = "60", variants = "10")
+	@Variant(of = "recordsAreGivenUpAsInAnyOutage")
 	void recordsOfTheServiceMayArriveInBursts(int seconds) {
 		World world = start(new Setup());
 		SmallService service = hangingUntil(world, 5 * MINUTE);
@@ -129,6 +134,7 @@ class PartialOutageTests {
 
 	@ParameterizedTest
 	@MethodSource("features")
+	@Variant(of = "serviceThatHangsForSomeKeysCostsNone")
 	void itCostsNoneWithEachFeature(Feature feature) {
 		World world = start(feature.configureWithoutExpiry(new Setup().on(2, 2), this.random));
 		SmallService service = hangingUntil(world, 170_000);
@@ -159,6 +165,7 @@ class PartialOutageTests {
 	}
 
 	@Test
+	@Variant(of = "recordsAreGivenUpAsInAnyOutage")
 	void oneInAHundredThatAlwaysHangsIsGivenUpAsInAnyOutage() {
 		World world = start(new Setup().with("retry.give-up-after", "10m"));
 		send(world, 3_000, 1, hangingUntil(world, 60 * MINUTE));
@@ -175,6 +182,7 @@ class PartialOutageTests {
 
 	@ParameterizedTest
 	@ValueSource(ints = { 20, 90 })
+	@Variant(of = "serviceThatHangsForSomeRecordsCostsNone")
 	void serviceThatHangsCostsNoRecordOfAQuietQueue(int minutes) {
 		World world = start(new Setup());
 		world.step = 1_000;
@@ -200,7 +208,7 @@ class PartialOutageTests {
 
 	@ParameterizedTest
 	@ValueSource(ints = { 10, 50, 90 })
-	@Variant(of = "recordsOfAServiceThatIsBackRunAlsoAfterWritesHaveFailed")
+	@Variant(of = "serviceThatHangsForSomeRecordsCostsNone")
 	void recordsOfTwoServicesRunWithoutANewOneAsEachIsBack(int percent) {
 		World world = start(new Setup().with("circuit-breaker.key-header", "tenant"));
 		world.down.addAll(List.of("a", "b"));
@@ -218,6 +226,7 @@ class PartialOutageTests {
 	}
 
 	@Test
+	@Variant(of = "serviceThatHangsForSomeRecordsCostsNone")
 	void recordsOfAServiceThatIsBackRunAlsoAfterWritesHaveFailed() {
 		World world = start(new Setup().with("circuit-breaker.key-header", "tenant"));
 		world.down.addAll(List.of("a", "b"));
@@ -238,6 +247,7 @@ class PartialOutageTests {
 	}
 
 	@Test
+	@Variant(of = "recordsAreGivenUpAsInAnyOutage")
 	void copiesOfAPausedPartitionKeepNoSlotsForRetries() {
 		World world = start(new Setup().on(1, 2).with("ledger.capacity", 1_000));
 		SmallService service = hangingUntil(world, 60 * MINUTE);

@@ -8,6 +8,7 @@ import java.util.SplittableRandom;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.slf4j.LoggerFactory;
@@ -24,6 +25,8 @@ import static org.assertj.core.api.Assertions.assertThatCode;
  * rebalances, crashes, failed commits, holes and lost ends of the log. Each commit and
  * each call is judged. {@code -Dqueue.life=<seed>} repeats one life.
  */
+@Tag("slow")
+@Tag("simulation")
 @ExtendWith(Quiet.class)
 class PartitionLifeTests {
 

@@ -15,6 +15,7 @@ import io.queuestarter.internal.engine.outage.CircuitState;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Effort;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -45,6 +46,7 @@ class ProviderOutageTests {
 	@Cases(value = { TENANTS + ", 50, 1, 20", "none, 50, 1, 20", "none, 90, 1, 500" },
 			variants = { KEYS + ", 50, 1, 20", TENANTS + ", 50, 1, 500", TENANTS + ", 99, 1, 20",
 					TENANTS + ", 50, 20, 20", TENANTS + ", 50, 2000, 20", "none, 50, 1, 500", "none, 10, 1, 20" })
+	@Variant(of = "recordsBehindABurstThatFailsAreReached")
 	void healthyPartOfABacklogKeepsItsSpeed(String header, int percentDown, int tenants, long millis) {
 		start(setup(header));
 		SplittableRandom random = new SplittableRandom(1);
@@ -143,6 +145,7 @@ class ProviderOutageTests {
 	}
 
 	@Test
+	@Variant(of = "recordsBehindABurstThatFailsAreReached")
 	void healthyRecordsPassMoreFailingOnesThanTheSideTopicsWindowHolds() {
 		start(new Setup());
 		this.world.down.add("down");
@@ -159,6 +162,7 @@ class ProviderOutageTests {
 	}
 
 	@Test
+	@Variant(of = "settingAppliesGiveUpAfterToAPausedTenant")
 	void burstOfAHealthyTenantPassesALargePausedBacklog() {
 		// The paused records do not fit into this buffer.
 		start(new Setup().with(TENANTS, "tenant").with("buffer.max-size", "600KB"));
@@ -218,6 +222,7 @@ class ProviderOutageTests {
 	}
 
 	@Test
+	@Variant(of = "FailureMatrixTests#topicOfBadRecordsIsNotEmptiedIntoTheDeadLetterTopic")
 	void longCallsLetABrokenHandlerDeadLetterNoRecord() {
 		start(new Setup());
 		send(20, 25_000, (number) -> "up");

@@ -13,14 +13,16 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.QueueBusyException;
 import io.queuestarter.testkit.Cases;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * Refusals slow only the tenant or circuit key that gets them, and cost no record.
  */
-@ExtendWith(Quiet.class)
+@Tag("slow")
 @Tag("simulation")
+@ExtendWith(Quiet.class)
 class RefusalTests {
 
 	private static final long MINUTE = 60_000;
@@ -29,6 +31,7 @@ class RefusalTests {
 	@CsvSource({ "dispatch.tenant-header, 0, false", "dispatch.tenant-header, 5, false",
 			"dispatch.tenant-header, 0, true", "circuit-breaker.key-header, 0, false",
 			"circuit-breaker.key-header, 5, true" })
+	@Variant(of = "tenantGetsItsSlotsBackAMinuteAfterItsLastRefusal")
 	void othersKeepTheirSlots(String header, int capacity, boolean isResource) {
 		World world = start(new Setup().with(header, "tenant"));
 		Quota quota = quota(capacity, isResource);
@@ -81,6 +84,7 @@ class RefusalTests {
 	@ParameterizedTest
 	@Cases(value = { "buffer.max-size, 1MB", "ledger.capacity, 1000" },
 			variants = { "ordering, key", "retry.side-topic, none" })
+	@Variant(of = "smallProviderIsKeptBusyAndRarelyRefusesBesideTheBacklogOfAnother")
 	void backlogOfARefusedCircuitKeyKeepsItsServiceBusy(String setting, String value) {
 		World world = start(new Setup().withProviderKeys().with(setting, value));
 		Quota quota = new Quota(20);
@@ -162,6 +166,7 @@ class RefusalTests {
 	@ParameterizedTest
 	@Cases(value = { "3, true", "1000, false" },
 			variants = { "1, true", "30, true", "1000, true", "1, false", "3, false", "30, false" })
+	@Variant(of = "circuitKeyThatIsNotTheTenantSlowsNoOther")
 	void serviceThatAllTenantsShareIsKeptBusy(int tenants, boolean isResource) {
 		World world = start(new Setup().with("dispatch.tenant-header", "tenant"));
 		Quota quota = quotaWithoutDelay(20, isResource);
@@ -179,6 +184,7 @@ class RefusalTests {
 
 	@ParameterizedTest
 	@ValueSource(ints = { 1, 100 })
+	@Variant(of = "refusedTenantDoesNotProlongACrashSearch")
 	void queuePausesIfAllTenantsAreRefusedForLong(int tenants) {
 		World world = start(new Setup().with("dispatch.tenant-header", "tenant").with("retry.give-up-after", "5m"));
 		Quota quota = new Quota(0);
@@ -212,7 +218,7 @@ class RefusalTests {
 
 	/** After ten minutes, the refusals count as an outage. */
 	@Test
-	@Tag("slow")
+	@Variant(of = "refusedTenantDoesNotProlongACrashSearch")
 	void tenantThatIsRefusedForLongDelaysNoOther() {
 		World world = start(new Setup().with("dispatch.tenant-header", "tenant"));
 		Quota quota = new Quota(0);

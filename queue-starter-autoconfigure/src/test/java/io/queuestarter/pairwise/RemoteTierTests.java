@@ -15,6 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 import io.queuestarter.internal.control.browse.search.LetterFilters;
 import io.queuestarter.internal.view.search.Query;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -61,6 +62,7 @@ class RemoteTierTests {
 	}
 
 	@Test
+	@Variant(of = "deferredKeyRunsAfterATakeover")
 	void actionOnAKeyEndsItsRecords() {
 		List<Trip> account = deferAccount(Ledgers.strict().with("dlq.enabled", true));
 		moveAll();

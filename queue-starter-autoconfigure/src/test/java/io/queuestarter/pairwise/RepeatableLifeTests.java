@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 import io.queuestarter.testkit.ChildJvm;
 import io.queuestarter.testkit.Effort;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -31,6 +32,7 @@ class RepeatableLifeTests {
 	/** Sets and hashes have another order in the second JVM, and its stack is shorter. */
 	@Test
 	@Tag("slow")
+	@Variant(of = "otherRetryDelaysLeaveTheTrafficAsItIs")
 	void anotherJvmHasTheSameTraces(@TempDir Path folder) throws IOException {
 		List<List<String>> traces;
 		try (ChildJvm other = ChildJvm.start(OtherJvm.class, folder.resolve("log"),

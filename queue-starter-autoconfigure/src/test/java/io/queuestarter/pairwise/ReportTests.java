@@ -3,6 +3,7 @@ package io.queuestarter.pairwise;
 import java.util.List;
 
 import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -14,12 +15,15 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.view.report.status.PartitionStatus;
 import io.queuestarter.internal.view.report.status.RecordDetail;
 import io.queuestarter.internal.view.report.verdict.Verdict;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * Two instances have one partition each. The second is asked about the first.
  */
+@Tag("slow")
+@Tag("simulation")
 @ExtendWith(Quiet.class)
 class ReportTests {
 
@@ -87,6 +91,7 @@ class ReportTests {
 	}
 
 	@Test
+	@Variant(of = "pauseOfAnOperatorReplacesTheOutageThatNoCallTests")
 	void callThatExceedsItsTimeoutIsShownAndBecomesAFinding() {
 		start(new Setup().with("timeout", "6m"));
 
@@ -102,6 +107,7 @@ class ReportTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "", "trips-0", "container" })
+	@Variant(of = "pauseOfAnOperatorReplacesTheOutageThatNoCallTests")
 	void pauseIsNoFaultAndItsBacklogKeepsGrowing(String target) {
 		start(new Setup().with("buffer.max-records", 20));
 		this.world.isWatched = false;

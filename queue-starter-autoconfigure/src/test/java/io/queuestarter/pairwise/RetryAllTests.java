@@ -5,14 +5,19 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import io.queuestarter.testkit.Variant;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 /** The command {@code retry-all}, for records that wait in side and schedule topics. */
+@Tag("slow")
+@Tag("simulation")
 @ExtendWith(Quiet.class)
 class RetryAllTests {
 
@@ -29,6 +34,7 @@ class RetryAllTests {
 
 	@ParameterizedTest
 	@ValueSource(ints = { 0, 1 })
+	@Variant(of = "newInstancesEndNoDelayThatBeganAfterTheCommand")
 	void eachRecordIsRetriedOnceWhicheverInstanceHearsFirst(int first) {
 		startWithRetries(2);
 		this.world.operator.isHeardAtOnce = false;

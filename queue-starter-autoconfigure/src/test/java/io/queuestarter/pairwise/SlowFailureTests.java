@@ -9,6 +9,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import io.queuestarter.testkit.Cases;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -16,8 +17,9 @@ import static org.assertj.core.api.Assertions.assertThat;
  * An ordinary exception after a slow call counts as a timeout only if the durations of
  * the successes show an overload.
  */
-@ExtendWith(Quiet.class)
+@Tag("slow")
 @Tag("simulation")
+@ExtendWith(Quiet.class)
 class SlowFailureTests {
 
 	/**
@@ -68,6 +70,7 @@ class SlowFailureTests {
 	@Cases(value = { "1, 3000, 1000", "1, 1600, 1000", "1, 500, 22", "4, 500, 1000" },
 			variants = { "1, 500, 1000", "1, 2000, 1000", "1, 2500, 1000", "1, 4000, 1000", "2, 500, 1000",
 					"3, 400, 1000", "2, 1600, 1000", "2, 500, 22", "1, 1600, 8", "1, 3000, 4" })
+	@Variant(of = "oneLongCallGivesLaterFailuresNoFurtherAttempts")
 	void hiddenTimeoutsOfAnOverloadCostNoRecord(int instances, long millis, int perSecond) {
 		World world = new Setup().on(instances, 4).start();
 		world.isWatched = false;
@@ -89,6 +92,7 @@ class SlowFailureTests {
 	@ParameterizedTest
 	@Cases(value = { "1, 3000, 480", "2, 3000, 480" },
 			variants = { "1, 3000, 40", "1, 3000, 100", "1, 4000, 480", "1, 2000, 480" })
+	@Variant(of = "OverloadTests#serviceWhoseClientTimesOutIsKeptBusy")
 	void serviceThatIsAlwaysSlowAndHidesItsTimeoutIsKeptBusy(int instances, long millis, int keys) {
 		Setup setup = new Setup().on(instances, 4).with("ordering", (keys < 480) ? "key" : "unordered");
 		World world = setup.start();
@@ -110,6 +114,7 @@ class SlowFailureTests {
 
 	/** A call takes two seconds whether it fails or not. */
 	@Test
+	@Variant(of = "OverloadTests#limitComesBackIfCallsAreSlowByNature")
 	void limitComesBackAfterARunOfBadRecordsAtTheStart() {
 		World world = new Setup().start();
 		world.isWatched = false;

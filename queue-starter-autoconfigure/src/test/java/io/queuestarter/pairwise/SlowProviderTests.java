@@ -21,8 +21,9 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Half of the records go to a provider so slow that it could fill all slots.
  * {@code -Dtest.effort=long} runs the steady loads for two minutes.
  */
-@ExtendWith(Quiet.class)
+@Tag("slow")
 @Tag("simulation")
+@ExtendWith(Quiet.class)
 class SlowProviderTests {
 
 	private static final int SECONDS = Effort.of(20, 120);
@@ -34,7 +35,6 @@ class SlowProviderTests {
 					"tenants, 1, 1, 20000, 8, 1, 1", "tenants, 2, 12, 2000, 1000, 10000, 1",
 					"tenants, 1, 12, 20000, 8, 3, 20", "tenants, 1, 1, 2000, 8, 1000, 60",
 					"lanes, 1, 1, 2000, 1000, 1, 1", "lanes, 1, 1, 20000, 8, 1, 1", "both, 1, 1, 2000, 1000, 1, 5000" })
-	@Tag("slow")
 	void healthyProviderIsPromptAndTheSlowOneKeepsItsRate(String by, int instances, int partitions, int slowMillis,
 			int bytes, int healthyTenants, int slowTenants) {
 		Providers providers = new Providers(by(by).on(instances, partitions));
@@ -53,7 +53,6 @@ class SlowProviderTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "tenants", "lanes" })
-	@Tag("slow")
 	void runningRecordsThatFillTheMemoryDelayNobody(String by) {
 		// As with records of 50 KB in the default buffer.
 		Providers providers = new Providers(by(by).with("buffer.max-size", "1MB"));
@@ -68,7 +67,6 @@ class SlowProviderTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "tenants", "lanes" })
-	@Tag("slow")
 	@Variant(of = "healthyProviderIsPromptAndTheSlowOneKeepsItsRate")
 	void tenTimesTheLoadNeedsTenTimesTheSlotsAndNothingElse(String by) {
 		Providers providers = new Providers(by(by).with("dispatch.max-in-flight", 2_500));
@@ -98,7 +96,7 @@ class SlowProviderTests {
 	@ParameterizedTest
 	@Cases(value = { "tenants, pause", "lanes, restart" },
 			variants = { "tenants, restart", "tenants, crash", "lanes, pause", "lanes, crash" })
-	@Tag("slow")
+	@Variant(of = "healthyProviderIsPromptAndTheSlowOneKeepsItsRate")
 	void healthyBacklogDoesNotWaitForTheSlowOne(String by, String event) {
 		Providers providers = new Providers(by(by));
 		World world = providers.world;
@@ -123,7 +121,7 @@ class SlowProviderTests {
 
 	@ParameterizedTest
 	@Cases(value = "600, 2000, 200", variants = "20, 1000, 1000")
-	@Tag("slow")
+	@Variant(of = "healthyProviderIsPromptAndTheSlowOneKeepsItsRate")
 	void healthyTenantStopsMovingAfterAHiccup(int usualMillis, int hiccupMillis, int perSecond) {
 		Providers providers = new Providers(by("tenants"));
 		providers.bytes = 8;
@@ -162,6 +160,7 @@ class SlowProviderTests {
 	}
 
 	@Test
+	@Variant(of = "tenantAtItsLimitWaitsForNoSlot")
 	void quickTenantThatCannotKeepUpMovesForAThirdOne() {
 		Providers providers = new Providers(by("tenants").with("dispatch.max-in-flight", 32));
 		providers.healthyTenants = 50;
@@ -179,7 +178,7 @@ class SlowProviderTests {
 
 	@ParameterizedTest
 	@Cases(value = { "tenants, 50", "tenants, 1" }, variants = { "tenants, 250", "lanes, 0" })
-	@Tag("slow")
+	@Variant(of = "healthyProviderIsPromptAndTheSlowOneKeepsItsRate")
 	void timeoutsOfOneProviderLeaveTheOtherItsSlots(String by, int limit) {
 		Setup setup = by(by).with("timeout", "5s");
 		Providers providers = new Providers((limit > 0) ? setup.with("dispatch.tenant-max-in-flight", limit) : setup);
@@ -198,7 +197,7 @@ class SlowProviderTests {
 	@Cases(value = "dispatch.adaptive.enabled, true",
 			variants = { "ledger.capacity, 1000", "fresh-first.after, 5s", "dispatch.rate.records, 2000",
 					"circuit-breaker.key-header, tenant" })
-	@Tag("slow")
+	@Variant(of = "healthyProviderIsPromptAndTheSlowOneKeepsItsRate")
 	void otherFeaturesChangeNothing(String key, String value) {
 		for (String by : List.of("tenants", "lanes")) {
 			Providers providers = new Providers(by(by).with(key, value));
@@ -214,6 +213,7 @@ class SlowProviderTests {
 	}
 
 	@Test
+	@Variant(of = "healthyProviderIsPromptAndTheSlowOneKeepsItsRate")
 	void tenantsTakeTurnsByStartsWhileTheRateBinds() {
 		Providers providers = new Providers(by("tenants").with("dispatch.rate.records", 100));
 
@@ -324,6 +324,7 @@ class SlowProviderTests {
 
 	@ParameterizedTest
 	@CsvSource({ "10, true", "5000, false" })
+	@Variant(of = "tenantAtItsLimitWaitsForNoSlot")
 	void equalTenantsUseAllSlotsAndMoveOnlyIfEachHasABacklog(int tenants, boolean moves) {
 		World world = by("tenants").start();
 		world.send(10_000, (trip, number) -> {
@@ -339,7 +340,6 @@ class SlowProviderTests {
 
 	@ParameterizedTest
 	@Cases(value = "lanes", variants = "tenants")
-	@Tag("slow")
 	void surplusRunsInItsPartitionIfItCannotBeWritten(String by) {
 		Providers providers = new Providers(by(by));
 		providers.world.kafka.refuses = (topic) -> true;
@@ -352,6 +352,7 @@ class SlowProviderTests {
 
 	@ParameterizedTest
 	@Cases(value = "tenants", variants = "lanes")
+	@Variant(of = "healthyProviderIsPromptAndTheSlowOneKeepsItsRate")
 	void surplusMovesAgainOnceItCanBeWritten(String by) {
 		Providers providers = new Providers(by(by));
 		providers.world.kafka.refuses = (topic) -> true;
@@ -368,6 +369,7 @@ class SlowProviderTests {
 	@ParameterizedTest
 	@Cases(value = { "1000, 20, 2000, true", "100, 20, 2000, false", "1000, 1000, 2000, false" },
 			variants = "1000, 20, 20000, true")
+	@Variant(of = "tenantsThatHaveFinishedKeepHardlyASlot")
 	void slowRecordsAreReportedWhileQuickOnesWaitForThem(int perSecond, int healthyMillis, int slowMillis,
 			boolean isReported) {
 		Providers providers = new Providers(new Setup());

@@ -9,6 +9,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.testkit.Cases;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -26,6 +27,7 @@ class SmallMetadataTests {
 	/** Each new owner inherits the keys before it knows the limit. */
 	@ParameterizedTest
 	@Cases(value = { "512,15", "1024,39" }, variants = { "256,3", "1000,38", "3000,64" })
+	@Variant(of = "busyKeysLeaveRoomForAFailingOne")
 	void asManyKeysAreDeferredAsFit(int limit, int failing) {
 		Setup setup = Ledgers.strict();
 		start(setup, limit);
@@ -47,6 +49,7 @@ class SmallMetadataTests {
 	/** The stop can come before the first regular commit. */
 	@ParameterizedTest
 	@Cases(value = { "512,200", "1024,5000" }, variants = { "256,200", "1024,200", "3000,5000" })
+	@Variant(of = "moreKeysStopThePartitionWithAFinding")
 	void orderlyStopWithAFullWindowRepeatsNothing(int limit, int millis) {
 		Setup setup = Ledgers.strict();
 		start(setup, limit);
@@ -85,6 +88,7 @@ class SmallMetadataTests {
 	}
 
 	@Test
+	@Variant(of = "busyKeysLeaveRoomForAFailingOne")
 	void keysThatNoLongerFitAreNeitherLostNorStopTheOthers() {
 		Setup setup = Ledgers.strict();
 		start(setup, 4_096);
@@ -103,6 +107,7 @@ class SmallMetadataTests {
 	/** The retries and the tenant's backlog move to the side partition. */
 	@ParameterizedTest
 	@Cases(value = "1024", variants = "256")
+	@Variant(of = "DownTenantsTests#tenantThatAnOperatorHasPausedIsNoReasonToCopyAndStopsNoOther")
 	void tenantThatIsDownStopsNoOther(int limit) {
 		Setup setup = new Setup().with("dispatch.tenant-header", "tenant");
 		start(setup, limit);
@@ -120,6 +125,7 @@ class SmallMetadataTests {
 
 	@ParameterizedTest
 	@Cases(value = "256", variants = "1024")
+	@Variant(of = "firstGapLeavesRoomForFreshRecords")
 	void freshRecordsGoFirst(int limit) {
 		Setup setup = new Setup().with("fresh-first.after", "1s").with("dispatch.max-in-flight", 50);
 		start(setup, limit);

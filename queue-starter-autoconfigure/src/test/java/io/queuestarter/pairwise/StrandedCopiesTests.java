@@ -11,6 +11,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.engine.consumer.host.OffsetReset;
 import io.queuestarter.internal.view.report.verdict.Verdict;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -32,6 +33,7 @@ class StrandedCopiesTests {
 
 	@ParameterizedTest
 	@CsvSource({ "true, true, true", "false, true, false", "true, false, false" })
+	@Variant(of = "finishedCopiesOfADeletedSourceAreNoFinding")
 	void findingLastsUntilTheSourceIsAddedAgain(boolean isScheduled, boolean isDeleted, boolean keepsCommits) {
 		this.world.send(5, (trip, number) -> {
 			trip.topic = REMOVED;

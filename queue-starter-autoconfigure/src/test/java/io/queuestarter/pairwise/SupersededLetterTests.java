@@ -5,6 +5,7 @@ import java.util.function.Consumer;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,6 +21,8 @@ import static org.assertj.core.api.Assertions.assertThat;
  * A merge leaves out a letter if a later record of its key has finished without becoming
  * a letter.
  */
+@Tag("slow")
+@Tag("simulation")
 @ExtendWith(Quiet.class)
 class SupersededLetterTests {
 

@@ -18,6 +18,7 @@ import io.queuestarter.internal.actuate.content.TenantNames;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.control.commands.TenantEndings;
 import io.queuestarter.testkit.Cases;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -81,6 +82,7 @@ class TenantEndingTests {
 	@ParameterizedTest
 	@Cases(value = { DEAD_LETTER + ", unordered", SKIP + ", key" },
 			variants = { SKIP + ", unordered", DEAD_LETTER + ", key" })
+	@Variant(of = "endsAFloodInTheLogThroughARebalanceAndACrash")
 	void endsThePlannedRecordsOfAPausedTenantAndSparesLaterOnes(String action, String ordering) {
 		endFlood(action, ordering, 120, false);
 	}

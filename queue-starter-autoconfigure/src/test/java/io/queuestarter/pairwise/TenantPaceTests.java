@@ -27,8 +27,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Each tenant runs at its own rate, and a tenant that is held stops no other.
  */
-@ExtendWith(Quiet.class)
+@Tag("slow")
 @Tag("simulation")
+@ExtendWith(Quiet.class)
 class TenantPaceTests {
 
 	private static final long MINUTE = 60_000;
@@ -106,6 +107,7 @@ class TenantPaceTests {
 
 	@ParameterizedTest
 	@ValueSource(ints = { 1, 3 })
+	@Variant(of = "lanesShareTheRateOfATenant")
 	void groupKeepsTheRateWhereverTheRecordsAre(int partitionsWithRecords) {
 		start(this.setup.on(3, 3).withReports().with("dispatch.tenant-rate", "30"));
 		this.world.run(10_000);
@@ -232,7 +234,6 @@ class TenantPaceTests {
 
 	@ParameterizedTest
 	@Cases(value = "200, 150", variants = { "300, 300", "2000, 20" })
-	@Tag("slow")
 	void tenantRunsAtItsRateBehindMoreBacklogsThanCanBeDeferred(int tenants, int each) {
 		this.rates.put("quick", 10);
 		start(withBean().with("dispatch.tenant-rate", "6/m"));
@@ -247,7 +248,6 @@ class TenantPaceTests {
 	}
 
 	@Test
-	@Tag("slow")
 	@Variant(of = "tenantRunsAtItsRateBehindMoreBacklogsThanCanBeDeferred")
 	void droppedRecordsShareTheRateWithThoseOfAnotherPartition() {
 		start(this.setup.on(1, 2).with("dispatch.tenant-rate", "6/m"));
@@ -267,7 +267,6 @@ class TenantPaceTests {
 
 	/** An ordered partition fetches the dropped retries of all tenants in one line. */
 	@Test
-	@Tag("slow")
 	void droppedRetryOfALimitedTenantDelaysNoOther() {
 		this.rates.put("limited", 0.05);
 		start(withBean().with("ordering", "key").with("buffer.max-size", "300KB"));
@@ -289,7 +288,6 @@ class TenantPaceTests {
 	}
 
 	@Test
-	@Tag("slow")
 	void findingNamesTheHeldBacklogsThatStopASidePartition() {
 		start(this.setup.withReports().with("dispatch.tenant-rate", "1/h"));
 		this.world.send(100 * 150, (trip, number) -> trip.tenant = "slow" + number / 150);

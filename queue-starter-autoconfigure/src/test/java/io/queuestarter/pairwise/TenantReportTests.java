@@ -42,13 +42,15 @@ import io.queuestarter.internal.view.search.Query;
 import io.queuestarter.internal.view.search.RecordSearch;
 import io.queuestarter.internal.view.search.RecordStatus;
 import io.queuestarter.testkit.Cases;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 /** What an instance shows of the tenants of the whole group. */
-@ExtendWith(Quiet.class)
+@Tag("slow")
 @Tag("simulation")
+@ExtendWith(Quiet.class)
 class TenantReportTests {
 
 	private final TenantNames names = new TenantNames();
@@ -230,7 +232,7 @@ class TenantReportTests {
 
 	@ParameterizedTest
 	@Cases(value = "DOWN", variants = { "PAUSED", "LIMITED" })
-	@Tag("slow")
+	@Variant(of = "tenantThatIsDownComesFirstWithItsWholeBacklogOldestRecordAndException")
 	void deferredTenantIsCountedAndIsNeitherAKeyNorAStuckPartition(TenantState state) {
 		start(withSmallWindow());
 		hold("acme", state);
@@ -299,7 +301,6 @@ class TenantReportTests {
 
 	@ParameterizedTest
 	@ValueSource(booleans = { true, false })
-	@Tag("slow")
 	void verdictSaysIfOtherTenantsShareTheKeysOfAPausedOne(boolean isShared) {
 		start(tenants().with("ordering", "key"));
 		this.world.kafka.metadataLimit = 1_024;

@@ -27,6 +27,7 @@ import io.queuestarter.internal.engine.consumer.snapshot.KeyQuestion;
 import io.queuestarter.internal.view.report.status.Keys;
 import io.queuestarter.internal.view.report.status.MessagePolicy;
 import io.queuestarter.testkit.Fuzz;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
@@ -46,6 +47,7 @@ class UnlistedKeysTests {
 
 	@ParameterizedTest
 	@ValueSource(booleans = { false, true })
+	@Variant(of = "keyIsFoundByNameInEachPartitionAndReportsDoNotHaveIt")
 	void pagesHaveEachFailingKeyOnceAndAreAtHandOnEveryInstance(boolean isDeferred) {
 		start(isDeferred);
 		List<KeyDetail> seen = new ArrayList<>();
@@ -97,6 +99,7 @@ class UnlistedKeysTests {
 
 	@ParameterizedTest
 	@ValueSource(booleans = { false, true })
+	@Variant(of = "keyIsFoundByNameInEachPartitionAndReportsDoNotHaveIt")
 	void actionOnAnUnlistedKeyHasTheOwnersCount(boolean isFirstRecordDeleted) {
 		start(false);
 		List<Trip> account = this.failing.stream().filter((trip) -> trip.key.equals("closed-88")).toList();
@@ -121,6 +124,7 @@ class UnlistedKeysTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "retry", "dead-letter", "skip" })
+	@Variant(of = "keyIsFoundByNameInEachPartitionAndReportsDoNotHaveIt")
 	void firstRecordOfAnUnlistedKeyTakesACommandOnAnyInstance(String action) {
 		start(true);
 		Trip first = this.failing.get(88);

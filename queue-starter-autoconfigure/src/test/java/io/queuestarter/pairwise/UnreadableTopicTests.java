@@ -2,6 +2,7 @@ package io.queuestarter.pairwise;
 
 import java.util.List;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -14,6 +15,8 @@ import io.queuestarter.testkit.Cases;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /** A deserializer that fits no record of a topic does not fill the dead-letter topic. */
+@Tag("slow")
+@Tag("simulation")
 @ExtendWith(Quiet.class)
 class UnreadableTopicTests {
 

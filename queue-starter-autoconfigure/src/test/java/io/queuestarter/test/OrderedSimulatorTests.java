@@ -23,6 +23,7 @@ import io.queuestarter.QueueDeadLetterListener;
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueRejectException;
 import io.queuestarter.QueueRetryException;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -36,6 +37,7 @@ class OrderedSimulatorTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "unordered", "key", "partition" })
+	@Variant(of = "tenFailingKeysPauseTheQueueInsteadOfFillingTheDeadLetterTopic")
 	void featuresWorkWithEachOrdering(String ordering) {
 		try (QueueSimulator queues = simulator(ordering, Map.of("kafka-queue.listeners.tenants.dispatch.tenant-header",
 				"tenant", "kafka-queue.listeners.codes.max-age", "10m"))) {

@@ -42,6 +42,7 @@ import io.queuestarter.QueueListener;
 import io.queuestarter.QueueSchedule;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.LogLines;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -200,6 +201,7 @@ class PayloadTests {
 	}
 
 	@Test
+	@Variant(of = "scheduledRecordIsAwaited")
 	void missingAcknowledgmentIsNamed() {
 		try (LogLines lines = LogLines.of("io.queuestarter.failures", Level.WARN)) {
 			TestRecord forgotten = QUEUES.send("forgetful", "visa").awaitDeadLettered();

@@ -12,6 +12,7 @@ import org.springframework.messaging.MessageHeaders;
 
 import io.queuestarter.QueueContext;
 import io.queuestarter.QueueListener;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -86,6 +87,7 @@ class QueueSimulatorTests {
 	}
 
 	@Test
+	@Variant(of = "textIsNotReadAsJsonForAHandlerThatTakesTheHeadersFirst")
 	void delayOfHoursPassesWithTheClock() {
 		Reminders handler = new Reminders();
 		try (QueueSimulator queue = QueueSimulator.of(handler)) {

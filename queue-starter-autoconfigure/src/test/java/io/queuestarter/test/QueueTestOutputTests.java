@@ -14,6 +14,7 @@ import org.springframework.test.context.TestContextManager;
 
 import io.queuestarter.testkit.ChildJvm;
 import io.queuestarter.testkit.RigService;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -24,6 +25,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 class QueueTestOutputTests {
 
 	@Test
+	@Variant(of = "QueueTestTests#recordIsProcessed")
 	void outputIsShortAndHasNoError(@TempDir Path folder) throws IOException {
 		Path logging = Files.writeString(folder.resolve("logback.xml"), """
 				<configuration>

@@ -14,6 +14,7 @@ import io.queuestarter.QueueListener;
 import io.queuestarter.QueueRejectException;
 import io.queuestarter.QueueSchedule;
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -50,6 +51,7 @@ class QueueTestTests {
 	}
 
 	@Test
+	@Variant(of = "recordIsRetriedAndDeadLettered")
 	void scheduledRecordIsAwaited() {
 		Instant due = Instant.now().plusSeconds(3);
 

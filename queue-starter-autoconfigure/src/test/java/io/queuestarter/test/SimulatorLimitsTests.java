@@ -53,6 +53,7 @@ class SimulatorLimitsTests {
 	}
 
 	@Test
+	@Variant(of = "failureNamesTheRecordThatHoldsTheKey")
 	void recordsThatAreSentInACircleFailTheTest() {
 		try (QueueSimulator queues = QueueSimulator.of(this.outbox, this.handlers)) {
 			assertThatExceptionOfType(AssertionError.class).isThrownBy(() -> queues.send("echo", "hello"))

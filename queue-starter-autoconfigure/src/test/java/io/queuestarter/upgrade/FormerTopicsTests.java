@@ -27,6 +27,7 @@ import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -40,6 +41,7 @@ class FormerTopicsTests {
 
 	@ParameterizedTest
 	@Cases(value = "classic", variants = "consumer")
+	@Variant(of = "queueWithAPatternKeepsTheIdsOfRecordsThatItsEarlierIdScheduled")
 	void scheduledRecordsRunOnTimeOnTwoInstancesAfterARename(String protocol) {
 		int count = Effort.of(1_000, 50_000);
 		Broker.createTopic(this.topic, 2, Map.of());
@@ -146,6 +148,7 @@ class FormerTopicsTests {
 
 	@ParameterizedTest
 	@CsvSource({ "-earlier-retry, true", ".parked, true", "-billing-retry-1, false" })
+	@Variant(of = "onlyTheQueuesOwnWaitingRecordsAreTaken")
 	void recordsAmongThoseOfAnotherGroupAreFound(String suffix, boolean isCommitted) {
 		String shared = this.topic + suffix;
 		Broker.createTopic(this.topic, 1, Map.of());

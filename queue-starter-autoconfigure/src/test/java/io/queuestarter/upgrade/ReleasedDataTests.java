@@ -32,6 +32,7 @@ import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -83,6 +84,7 @@ class ReleasedDataTests {
 	@Tag("broker")
 	@ParameterizedTest
 	@MethodSource("io.queuestarter.upgrade.Release#fromSeventh")
+	@Variant(of = "eachTenantContinuesWhereItWas")
 	void eachKeyContinuesWhereItWas(Release release) {
 		StoredKeys keys = new StoredKeys(release);
 		keys.restore();
@@ -209,6 +211,7 @@ class ReleasedDataTests {
 	@Tag("slow")
 	@ParameterizedTest
 	@MethodSource("io.queuestarter.upgrade.Release#fromFourth")
+	@Variant(of = "outboxSendsTheSameRecords")
 	void outboxSendsTheSameRecordsFromOtherDatabases(Release release) {
 		requireSameRecords(release, "postgresql", Database.postgres());
 		if (Effort.IS_LONG) {

@@ -32,6 +32,7 @@ import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.LetterDesk;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -126,6 +127,7 @@ class LeftOutLettersTests {
 
 	@ParameterizedTest
 	@Cases(value = "true", variants = "false")
+	@Variant(of = "letterWhoseCopyAKilledJobHasStoredIsResolvedAndRunsOnce")
 	void letterOfAnAdoptedListenerRunsOnlyOnTheOwnerOfItsPartition(boolean hasSideTopic) {
 		Supplier<QueueApp> instance = () -> {
 			QueueApp.Builder app = app(PlainRows.class).with("kafka-queue.adopt", "rows")

@@ -12,6 +12,7 @@ import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Checkout;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -34,12 +35,14 @@ class RequestPathTests {
 
 	@Test
 	@Tag("slow")
+	@Variant(of = "servletApplicationRefusesAnotherId")
 	void soDoesItsManagementPort() {
 		refusesAnotherId(Map.of("management.server.port", "0"));
 	}
 
 	@Test
 	@Tag("slow")
+	@Variant(of = "servletApplicationRefusesAnotherId")
 	void reactiveApplicationRefusesAnotherIdOnItsManagementPort() {
 		refusesAnotherId(Map.of("spring.main.web-application-type", "reactive", "management.server.port", "0",
 				"spring.autoconfigure.exclude", REACTIVE_SECURITY));

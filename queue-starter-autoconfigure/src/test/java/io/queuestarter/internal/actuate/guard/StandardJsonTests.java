@@ -107,6 +107,7 @@ class StandardJsonTests {
 	}
 
 	@Test
+	@Variant(of = "httpClientsGetTheDocumentedFormButJmxDoesNot")
 	void reactiveApplicationGivesThePageTheDocumentedForm() {
 		assumeFalse(IS_BOOT_3, "Its tests have no WebFlux");
 		try (QueueApp app = customized().with("spring.main.web-application-type", "reactive")

@@ -41,6 +41,7 @@ class ClusterLimitTests {
 	private final CompanyRig rig = CompanyRig.standard();
 
 	@Test
+	@Variant(of = "managedServiceGetsLargeDeadLettersMergesAndReports")
 	void quotaSlowsDeadLettersAndMergesDownButRepeatsNone() {
 		RigService service = RigService.on(this.rig).grantAll();
 		int count = Effort.of(150, 1_500);

@@ -18,6 +18,7 @@ import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.CompanyRig;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -36,6 +37,7 @@ class CommitExpiryTests {
 	}
 
 	@Test
+	@Variant(of = "ResolvedGroupMemberTests#oneInstanceStaysInTheGroupOnceItHasOffsetsAndJobsStillRun")
 	void offsetsPausesAndResolvedDeadLettersOutliveTheRetention() {
 		List<QuietQueue> queues = List.of(new QuietQueue("classic", "earliest"), new QuietQueue("consumer", "earliest"),
 				new QuietQueue("consumer", "latest"));

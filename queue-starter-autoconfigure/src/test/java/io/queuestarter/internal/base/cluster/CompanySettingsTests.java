@@ -36,6 +36,7 @@ import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.LogLines;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.Relay;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatRuntimeException;
@@ -146,6 +147,7 @@ class CompanySettingsTests {
 
 	@ParameterizedTest
 	@ValueSource(booleans = { true, false })
+	@Variant(of = "queueThatStartsAtTheEndSkipsNothingSentBeforeItsFirstRecord")
 	void noRecordRunsAfterARestartDuringAPause(boolean isWholeQueue) {
 		try (QueueApp app = app().start()) {
 			Charges.pause(app, isWholeQueue ? "" : this.topic + "-0");

@@ -50,6 +50,7 @@ class MissingPermissionTests {
 
 	@ParameterizedTest
 	@Cases(value = "true", variants = "false")
+	@Variant(of = "sourceIsProcessedWhileTheScheduleTopicIsDenied")
 	void scheduledRecordsRunOnceThePermissionIsBack(boolean isVisible) {
 		this.service.grantAll();
 		try (QueueApp app = this.service.app().start()) {
@@ -75,6 +76,7 @@ class MissingPermissionTests {
 	}
 
 	@Test
+	@Variant(of = "sourceIsProcessedWhileTheScheduleTopicIsDenied")
 	void sideTopicIsPreparedOnceThatIsAllowed() {
 		this.service.grant((resource, operation) -> !resource.equals(this.service.side()));
 		try (QueueApp app = this.service.app()
@@ -134,6 +136,7 @@ class MissingPermissionTests {
 
 	@ParameterizedTest
 	@ValueSource(booleans = { true, false })
+	@Variant(of = "copiesAreKeptWithoutALimitIfTheRetentionOfTheSourceIsUnknown")
 	void permissionsOfTheGuideCauseNoWarning(boolean maySeeSettingsOfSideTopics) {
 		this.service.grant((resource, operation) -> maySeeSettingsOfSideTopics
 				|| operation != AclOperation.DESCRIBE_CONFIGS || !resource.startsWith(this.service.side()));

@@ -69,6 +69,7 @@ class ExactJobTests {
 	private final String topic = Broker.newTopic("exact", 1);
 
 	@Test
+	@Variant(of = "jobOfAPartialPlanCoversTheCountedLettersAndTheNextPlanCountsOn")
 	void servicesThatShareATopicSeeOnlyTheirOwnLetters() {
 		IntStream.range(0, 30).forEach((number) -> Broker.send(this.topic, null, "bad" + number));
 		try (LetterDesk billing = LetterDesk.of(app())) {
@@ -92,6 +93,7 @@ class ExactJobTests {
 	}
 
 	@Test
+	@Variant(of = "jobOfAPartialPlanCoversTheCountedLettersAndTheNextPlanCountsOn")
 	void scatteredJobsThroughTwoInstancesOnTheCompanysCluster() {
 		RigService service = RigService.on(CompanyRig.standard()).grantAll();
 		int half = Effort.of(10_000, 100_000, 1_000_000);
@@ -150,6 +152,7 @@ class ExactJobTests {
 	}
 
 	@Test
+	@Variant(of = "jobOfAPartialPlanCoversTheCountedLettersAndTheNextPlanCountsOn")
 	void brokerWithShortCommitMetadataRunsEachLetterOnce() {
 		try (Cluster cluster = Cluster.of(1, Map.of("offset.metadata.max.bytes", "1024"))) {
 			String name = cluster.newTopic("short", 1);

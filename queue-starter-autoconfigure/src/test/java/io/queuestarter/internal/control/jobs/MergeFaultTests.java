@@ -358,6 +358,7 @@ class MergeFaultTests {
 	}
 
 	@Test
+	@Variant(of = "topicThatIsCreatedAnewBetweenJobsHidesNoLetters")
 	void retentionDuringAJobHidesNoLettersAndEndsTheJob() {
 		String topic = topic("fault-retention", 1);
 		letters(topic, 3_000, "order-");

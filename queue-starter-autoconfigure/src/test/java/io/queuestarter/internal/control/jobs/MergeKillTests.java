@@ -32,6 +32,7 @@ import io.queuestarter.testkit.LetterDesk;
 import io.queuestarter.testkit.MergeWorker;
 import io.queuestarter.testkit.ProcessTrial;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -53,6 +54,7 @@ class MergeKillTests {
 	private static final int SPREAD = 21;
 
 	@Test
+	@Variant(of = "MergeFaultTests#jobThatLostItsLockOverwritesNothingThatAnotherOneResolved")
 	void mergeThatIsKilledHalfWayIsResumedWithoutALossAndWithFewRepeats(@TempDir Path folder) {
 		String topic = Broker.newTopic("merge-kill", PARTITIONS);
 		Broker.createTopic(topic + "-dlq", PARTITIONS, Map.of());

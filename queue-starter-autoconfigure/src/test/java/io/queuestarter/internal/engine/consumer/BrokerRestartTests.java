@@ -30,7 +30,7 @@ class BrokerRestartTests {
 	private static final int PARTITIONS = 4;
 
 	@Test
-	@Variant(of = "OrderStoryTests#eachCommittedOrderEndsOnceAndNoOtherDoes")
+	@Variant(of = "SecondCopyTests#orderIsChargedOrFailedUntilItIsMergedOrCorrected")
 	void aQueueOutlivesItsBroker(@TempDir Path folder) {
 		SplittableRandom random = Seeds.random("aQueueOutlivesItsBroker");
 		try (BrokerProcess broker = BrokerProcess.start(folder)) {

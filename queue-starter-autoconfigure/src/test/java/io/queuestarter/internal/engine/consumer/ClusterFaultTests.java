@@ -27,6 +27,7 @@ import io.queuestarter.testkit.Load;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.Stalls;
 import io.queuestarter.testkit.Trial;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -60,6 +61,7 @@ class ClusterFaultTests {
 
 	@ParameterizedTest
 	@Cases(value = "COOPERATIVE", variants = "CONSUMER")
+	@Variant(of = "deadLettersWaitWhileTooFewReplicasAreInSync")
 	void nothingIsLostWhenLeaderOrCoordinatorIsLost(Protocol protocol) {
 		Stalls stalls = new Stalls();
 		String topic = cluster.newTopic("brokers", PARTITIONS);

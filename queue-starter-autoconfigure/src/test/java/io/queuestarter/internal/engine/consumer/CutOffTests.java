@@ -30,6 +30,7 @@ import io.queuestarter.testkit.CompanyRig;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.Relay;
 import io.queuestarter.testkit.RigService;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -103,6 +104,7 @@ class CutOffTests {
 
 	/** With this protocol, Kafka's client takes the denial as fatal. */
 	@Test
+	@Variant(of = "nothingStartsUntilTheGroupAnswersAgain")
 	void recordsRunAgainOnceTheGroupIsNoLongerDenied() {
 		RigService service = RigService.on(CompanyRig.standard()).grantAll();
 		List<AclBinding> denial = List

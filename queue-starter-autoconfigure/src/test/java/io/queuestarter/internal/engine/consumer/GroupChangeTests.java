@@ -20,6 +20,7 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -33,6 +34,7 @@ class GroupChangeTests {
 	private final String topic = Broker.newTopic("group", 1);
 
 	@Test
+	@Variant(of = "LostOffsetsTests#findingCountsTheScheduledRecordsOfARenamedGroup")
 	void deletedGroupRepeatsNoCopyUnderLatestAndARenamedOneCountsWhatWaits() {
 		try (QueueApp app = app(this.topic).start()) {
 			QueueApp.eventually().until(() -> Broker.committed(this.topic, this.topic, 0) != null);

@@ -37,6 +37,7 @@ import io.queuestarter.testkit.ChildJvm;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -58,6 +59,7 @@ class LargeInputTests {
 	@ParameterizedTest
 	@Cases(value = "ordering=key lanes.header=lane lanes.named.test.values=test",
 			variants = "dispatch.tenant-header=tenant")
+	@Variant(of = "KeyMemoryTests#keysThatFillTheMemoryAreDeferredInsteadOfDropped")
 	void recordsWithLongKeysAndTenantsWaitInTheirLog(String setting) {
 		boolean isOrdered = setting.startsWith("ordering");
 		send(25_000, (number) -> new ProducerRecord<>(this.topic, 0, isOrdered ? LONG + number : null, "waits",
@@ -70,6 +72,7 @@ class LargeInputTests {
 	}
 
 	@Test
+	@Variant(of = "DeadLetterBrowserTests#searchThatHasReadEnoughSaysSoAndGoesOnThere")
 	void distinctCausesAreCountedAndLargeRecordsAreSearchedAtOnce() throws Exception {
 		Broker.createTopic(this.topic + "-dlq", 1, Map.of());
 		send(60, (number) -> new ProducerRecord<>(this.topic, "4711", "x".repeat(900_000)));

@@ -39,6 +39,7 @@ import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.Seeds;
 import io.queuestarter.testkit.Stalls;
 import io.queuestarter.testkit.Trial;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -114,6 +115,7 @@ class MembershipFaultTests {
 	/** "Thirty minutes" is until the end of the test. */
 	@ParameterizedTest
 	@Cases(value = "CONSUMER", variants = { "EAGER", "COOPERATIVE" })
+	@Variant(of = "aMemberThatDrainsIdlesAndHoldsUpAnotherUntilItsLimit")
 	void aRecordOfThirtyMinutesHoldsUpNobodyLongerThanTheDrain(Protocol protocol) {
 		Hold thirtyMinutes = new Hold();
 		try (Trial trial = Trial.on("long", PARTITIONS)) {

@@ -43,6 +43,7 @@ class PressureTests {
 	private static final String DRAIN_NOTHING = "kafka-queue.defaults.shutdown.drain-timeout=0";
 
 	@Test
+	@Variant(of = "aPollLargerThanTheWindowIsTakenInParts")
 	void fastHandlersOnManyThreadsNeverLeaveThePartitionsPausedWithNothingToDo() {
 		int rounds = Effort.of(3, 20);
 		int records = Effort.of(20_000, 100_000);
@@ -81,7 +82,7 @@ class PressureTests {
 	}
 
 	@Test
-	@Variant(of = "SmallHeapTests#memoryDoesNotGrowWithThePartitions")
+	@Variant(of = "HeapSharesTests#shareFollowsTheNumberOfQueuesAndConsumers")
 	void largeRecordsOfManyPartitionsFitIntoASmallHeap() throws Exception {
 		int partitions = 60;
 		int each = Effort.of(3, 40);
@@ -102,6 +103,7 @@ class PressureTests {
 	}
 
 	@Test
+	@Variant(of = "onePartitionCannotFillTheBufferThatAllShare")
 	void aPartitionFullOfHolesFitsTheMetadataAndRunsAgainOnlyWhatWasOpen() {
 		int records = Effort.of(30_000, 100_000);
 		int end = 10_000;
@@ -149,7 +151,7 @@ class PressureTests {
 	}
 
 	@Test
-	@Variant(of = "aPartitionFullOfHolesFitsTheMetadataAndRunsAgainOnlyWhatWasOpen")
+	@Variant(of = "onePartitionCannotFillTheBufferThatAllShare")
 	void aLongRangeBehindAHeldRecordFitsTheMetadata() {
 		try (Trial trial = Trial.on("range", 1)) {
 			Hold hold = new Hold();
@@ -174,6 +176,7 @@ class PressureTests {
 	}
 
 	@Test
+	@Variant(of = "onePartitionCannotFillTheBufferThatAllShare")
 	void aPartitionPausesWhereTheMetadataCouldNotTellOfMoreAndNothingSettledRunsAgain() {
 		int records = 40_000;
 		try (Trial trial = Trial.on("cut", 1)) {

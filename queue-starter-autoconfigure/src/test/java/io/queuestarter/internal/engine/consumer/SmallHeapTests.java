@@ -34,6 +34,7 @@ class SmallHeapTests {
 
 	@ParameterizedTest
 	@MethodSource
+	@Variant(of = "HeapSharesTests#shareFollowsTheNumberOfQueuesAndConsumers")
 	void memoryDoesNotGrowWithThePartitions(int partitions, int records, int randomBytes, boolean merges,
 			@TempDir Path folder) {
 		int width = partitions * Effort.of(1, 10);
@@ -53,7 +54,7 @@ class SmallHeapTests {
 	}
 
 	@Test
-	@Variant(of = "eightQueuesShareTheHeap")
+	@Variant(of = "HeapSharesTests#shareFollowsTheNumberOfQueuesAndConsumers")
 	void latestRunsLargeDocumentsThatCompressWell(@TempDir Path folder) {
 		String topic = Broker.newTopic("heap", 1);
 		try (KafkaProducer<byte[], byte[]> producer = new KafkaProducer<>(
@@ -76,6 +77,7 @@ class SmallHeapTests {
 
 	/** A JVM with 256 MB of memory takes half of it for its heap. */
 	@Test
+	@Variant(of = "HeapSharesTests#shareFollowsTheNumberOfQueuesAndConsumers")
 	void eightQueuesShareTheHeap(@TempDir Path folder) {
 		String topic = Broker.newTopic("heap", 8);
 		int count = Effort.of(1_500, 4_000, 4_000);

@@ -30,6 +30,7 @@ import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Deliveries;
 import io.queuestarter.testkit.ProcessTrial;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -104,6 +105,7 @@ class StaticMembershipTests {
 	}
 
 	@Test
+	@Variant(of = "aFencedQueueStopsOnceAndLeavesTheOthersAlone")
 	void aNewcomerIsKeptOutUntilTheIdIsFree(@TempDir Path folder, CapturedOutput output) {
 		Assumptions.assumeTrue(Broker.hasConsumerProtocol());
 		String topic = Broker.newTopic("refused", PARTITIONS);

@@ -16,6 +16,7 @@ import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Hold;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -54,6 +55,7 @@ class OutOfMemorySearchTests {
 	}
 
 	@Test
+	@Variant(of = "searchIsAFindingAndEndsWithADeadLetter")
 	void operatorEndsTheSearch() {
 		Stream.of("huge", "huge").forEach((value) -> Broker.send(this.topic, null, value));
 		runOutOfMemory();

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Test;
 
 import io.queuestarter.internal.engine.ledger.AckedSetCodec.Encoded;
 import io.queuestarter.testkit.Seeds;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -118,6 +119,7 @@ class AckedSetCodecRandomTests {
 	}
 
 	@Test
+	@Variant(of = "ledgerIsEncodedLikeItsSet")
 	void whatALedgerTakesWhileThereIsRoomAlwaysFits() {
 		SplittableRandom random = Seeds.random("AckedSetCodecRandomTests");
 		for (int round = 0; round < 100; round++) {

@@ -7,6 +7,8 @@ import java.util.stream.LongStream;
 
 import org.junit.jupiter.api.Test;
 
+import io.queuestarter.testkit.Variant;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
@@ -38,6 +40,7 @@ class DeferredPartiesTextTests {
 	}
 
 	@Test
+	@Variant(of = "storedTextKeepsItsMeaning")
 	void textThatDoesNotFitCallsNoUnfinishedRecordFinished() {
 		int truncated = 0;
 		for (int seed = 0; seed < 200; seed++) {

@@ -7,6 +7,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import io.queuestarter.testkit.Variant;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
@@ -339,6 +341,7 @@ class PartitionLedgerTests {
 	}
 
 	@Test
+	@Variant(of = "ledgerOfAnySizeWrapsManyTimes")
 	void finishedRecordsBehindOneThatIsNotTakeNextToNoMemory() {
 		int records = 1_000_000;
 		List<PartitionLedger<String>> ledgers = new ArrayList<>();

@@ -18,6 +18,7 @@ import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Deliveries;
 import io.queuestarter.testkit.DiskJournal;
 import io.queuestarter.testkit.ProcessTrial;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -32,6 +33,7 @@ class FrozenProcessTests {
 
 	@ParameterizedTest
 	@Cases(value = "classic", variants = "consumer")
+	@Variant(of = "MembershipFaultTests#nothingIsLostHeldOrLockedWhileMembersComeAndGo")
 	void aRevivedProcessCommitsNothingOfWhatItLostAndWorksOn(String protocol, @TempDir Path folder) {
 		Assumptions.assumeTrue(protocol.equals("classic") || Broker.hasConsumerProtocol());
 		String topic = Broker.newTopic("frozen", PARTITIONS);

@@ -48,6 +48,7 @@ import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -94,6 +95,7 @@ class AdoptedListenerTests {
 	}
 
 	@Test
+	@Variant(of = "listenerThatStopsItsOwnContainerFinishesItsRecord")
 	void listenerThatNeverAcknowledgesGetsMoreThanAWindowOfRecords() {
 		Broker.sendNumbers(this.topic, 1, 40_000);
 
@@ -199,6 +201,7 @@ class AdoptedListenerTests {
 
 	@ParameterizedTest
 	@CsvSource({ "error-handler,1", "queue,0" })
+	@Variant(of = "defaultBackOffOutlastsAShortOutageOnAQuietTopic")
 	void oneSettingSwitchesTheRuleForFailures(String rule, int errors) {
 		send("fails");
 
@@ -403,6 +406,7 @@ class AdoptedListenerTests {
 	}
 
 	@Test
+	@Variant(of = "defaultBackOffOutlastsAShortOutageOnAQuietTopic")
 	void twoInstancesAdoptAndGoBackUnderTraffic() throws Exception {
 		List<Integer> seen = Collections.synchronizedList(new ArrayList<>());
 		Function<String, QueueApp> start = (adopt) -> app(new Listeners.OfPayload().on(this.topic, this.topic,

@@ -55,6 +55,7 @@ import org.springframework.util.backoff.FixedBackOff;
 
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.mockito.Mockito.mock;
@@ -328,6 +329,7 @@ class FollowedSettingsTests {
 
 	@ParameterizedTest
 	@ValueSource(classes = { Listeners.OfPayload.class, Listeners.OfList.class })
+	@Variant(of = "errorHandlerAndConcurrencyOfTheRegistrysContainerApplyAtItsNextStart")
 	void recordIsDeadLetteredIfARefreshAddsARecovererTooLate(Class<Listeners.Base> style) {
 		send(0, "fails");
 		start(() -> BeanUtils.instantiateClass(style), (side) -> {

@@ -39,6 +39,7 @@ import io.queuestarter.testkit.Database;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -87,6 +88,7 @@ class InboxSendTests {
 	}
 
 	@Test
+	@Variant(of = "refusedSendIsRolledBackBeforeTheCommitAndGivesADeadLetterAfterIt")
 	void failedKafkaCommitGivesADeadLetterThatNoMergeResolves() {
 		Broker.send(TOPIC, "good", "payment-good");
 		Broker.send(TOPIC, "large", "payment-large");
@@ -117,6 +119,7 @@ class InboxSendTests {
 	}
 
 	@Test
+	@Variant(of = "refusedSendIsRolledBackBeforeTheCommitAndGivesADeadLetterAfterIt")
 	void timeoutAfterTheCommitGivesADeadLetter() {
 		Broker.send(TOPIC + "-slow", null, "slow");
 

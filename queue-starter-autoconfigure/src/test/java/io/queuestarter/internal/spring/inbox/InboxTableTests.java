@@ -62,6 +62,7 @@ class InboxTableTests {
 
 	@ParameterizedTest
 	@Cases(value = { "h2", "postgresql", "mariadb" }, variants = "mysql")
+	@Variant(of = "InboxTenantTests#tenantUsesTheDefaultTableUntilItHasItsOwn")
 	void tenantUsesItsOwnTableOrElseTheSharedOne(String product) throws SQLException {
 		try (SingleConnectionDataSource database = new SingleConnectionDataSource(Database.of(product), true)) {
 			JdbcInbox inbox = new JdbcInbox(database);

@@ -47,6 +47,7 @@ class InboxTransactionTests {
 
 	@ParameterizedTest
 	@CsvSource({ "record, false", "none, false", "record, true", "none, true" })
+	@Variant(of = "droppedConnectionIsAnOutageAlthoughTheRollbackFailsToo")
 	void caughtErrorOfAStatementFailsTheAttempt(String inbox, boolean isBatch) {
 		send("catches", 20);
 		try (QueueApp app = app(isBatch ? Batches.class : Payments.class).with("inbox", inbox).start()) {
@@ -70,6 +71,7 @@ class InboxTransactionTests {
 	}
 
 	@Test
+	@Variant(of = "isolationOfTheHandlerKeepsAllUpdates")
 	void stricterIsolationOfABeanFailsAndNamesTheFix() {
 		Stream.of("serializable", "serializable and caught", "template", "read committed")
 			.forEach((kind) -> send(kind, 1));

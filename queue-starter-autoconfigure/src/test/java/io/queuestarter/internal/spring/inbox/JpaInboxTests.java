@@ -37,6 +37,7 @@ import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Database;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
@@ -95,6 +96,7 @@ class JpaInboxTests {
 	}
 
 	@Test
+	@Variant(of = "besideASafeManagerTheOutboxRefusesOnlyTheOtherTransactions")
 	void withoutAVendorAdapterStartupFails() {
 		QueueApp.Builder inbox = QueueApp.of(Jpa.class, Payments.class).with("topic", Broker.newTopic("payments", 1));
 		QueueApp.Builder outbox = QueueApp.of(Jpa.class).with("kafka-queue.outbox.enabled", "true");

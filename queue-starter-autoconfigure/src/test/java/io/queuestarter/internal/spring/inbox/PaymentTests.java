@@ -88,7 +88,7 @@ class PaymentTests {
 
 	@ParameterizedTest
 	@MethodSource("withAndWithoutAnInbox")
-	@Variant(of = "OrderStoryTests#eachCommittedOrderEndsOnceAndNoOtherDoes")
+	@Variant(of = "SecondCopyTests#orderIsChargedOrFailedUntilItIsMergedOrCorrected")
 	void eachPaymentIsChargedAndBookedOnceWithAnInboxAndTheIdentityAsKey(boolean once, @TempDir Path folder)
 			throws IOException {
 		SplittableRandom random = Seeds.random("payments");

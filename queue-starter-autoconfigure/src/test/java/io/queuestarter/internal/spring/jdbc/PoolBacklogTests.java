@@ -58,6 +58,7 @@ class PoolBacklogTests {
 	private final String topic = Broker.newTopic("pool", 2);
 
 	@Test
+	@Variant(of = "callOutsideTheTransactionKeepsAllSlots")
 	void serviceWithAnAuditRowBooksAllRecordsOnceAndLeavesConnectionsFree() {
 		try (QueueApp app = start(CallingService.class, Jpa.class, TwoRequests.class)) {
 			awaitAllSlots(app);

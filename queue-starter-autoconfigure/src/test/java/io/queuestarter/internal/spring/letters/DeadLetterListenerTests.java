@@ -58,6 +58,7 @@ import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.ProcessTrial;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -76,6 +77,7 @@ class DeadLetterListenerTests {
 	private final String letters = this.topic + "-dlq";
 
 	@Test
+	@Variant(of = "attributeIncludesOldLettersAndTheListenerStartsWithItsQueue")
 	void firstDeploymentSkipsOldLettersAndNoLaterOneDoes() {
 		failWithoutListener("old", 1);
 		try (QueueApp app = app(Failures.class).start()) {

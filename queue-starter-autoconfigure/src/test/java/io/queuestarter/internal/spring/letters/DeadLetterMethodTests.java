@@ -27,6 +27,7 @@ import io.queuestarter.QueueRejectException;
 import io.queuestarter.QueueSchedule;
 import io.queuestarter.test.QueueSimulator;
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatRuntimeException;
@@ -60,6 +61,7 @@ class DeadLetterMethodTests {
 	}
 
 	@Test
+	@Variant(of = "asyncMethodIsRetriedToo")
 	void failingMethodIsRetriedWithoutEndAndHoldsNoOtherLetter() {
 		Failures failures = new Failures();
 		failures.refused = "first";

@@ -129,7 +129,7 @@ class TakeoverTests {
 	}
 
 	@Test
-	@Variant(of = "FrozenProcessTests#aRevivedProcessCommitsNothingOfWhatItLostAndWorksOn")
+	@Variant(of = "MembershipFaultTests#nothingIsLostHeldOrLockedWhileMembersComeAndGo")
 	void freezeOfFiveSecondsRepeatsNothing(@TempDir Path folder) {
 		String topic = Broker.newTopic("paused", 2);
 		try (ProcessTrial trial = new ProcessTrial(Broker.bootstrap(), topic, 2, folder)) {
@@ -150,7 +150,7 @@ class TakeoverTests {
 	 * findings wait for five minutes, so the findings must only end by themselves.
 	 */
 	@Test
-	@Variant(of = "ClusterFaultTests#nothingIsLostWhenLeaderOrCoordinatorIsLost")
+	@Variant(of = "ClusterFaultTests#deadLettersWaitWhileTooFewReplicasAreInSync")
 	void killedCoordinatorRepeatsNothingAndLeavesNoFinding(@TempDir Path folder) {
 		try (Cluster cluster = Cluster.of(2, Map.of("default.replication.factor", "3", "min.insync.replicas", "2",
 				"offsets.topic.replication.factor", "3", "offsets.topic.num.partitions", "3"))) {

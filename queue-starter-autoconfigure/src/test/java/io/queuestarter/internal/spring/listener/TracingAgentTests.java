@@ -29,6 +29,7 @@ import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.ChildJvm;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -47,6 +48,7 @@ class TracingAgentTests {
 	private Path folder;
 
 	@Test
+	@Variant(of = "HandlerContextTests#linesAboutARetryAndADeadLetterCarryTheTraceOfTheRecord")
 	void eachRecordKeepsItsTraceAndBaggageAlsoInARetryAndAsADeadLetter() {
 		Broker.createTopic(this.topic + "-out", 1, Map.of());
 		Broker.sendAll(IntStream.rangeClosed(1, RECORDS).mapToObj((number) -> {

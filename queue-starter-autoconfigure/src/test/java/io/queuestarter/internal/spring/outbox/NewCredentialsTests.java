@@ -97,6 +97,7 @@ class NewCredentialsTests {
 
 	@ParameterizedTest
 	@Cases(value = "standard", variants = "custom")
+	@Variant(of = "CompanyClusterTests#newPasswordOfTheApplicationIsUsed")
 	void deadLettersJobsAndReportsChangeTheUser(String factory) {
 		Map<String, Object> second = secondUser();
 		String reports = "queue-reports-" + this.topic;

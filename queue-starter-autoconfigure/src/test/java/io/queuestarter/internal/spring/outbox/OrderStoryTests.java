@@ -28,6 +28,7 @@ import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.ProcessTrial;
 import io.queuestarter.testkit.Relay;
 import io.queuestarter.testkit.ServerProcess;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -61,6 +62,7 @@ class OrderStoryTests {
 
 	@ParameterizedTest
 	@MethodSource("databases")
+	@Variant(of = "SecondCopyTests#orderIsChargedOrFailedUntilItIsMergedOrCorrected")
 	void eachCommittedOrderEndsOnceAndNoOtherDoes(String product) {
 		String direct = Database.of(product);
 		boolean isPostgres = product.equals("postgresql");

@@ -74,6 +74,7 @@ class OutboxDatabaseTests {
 
 	@ParameterizedTest
 	@MethodSource("products")
+	@Variant(of = "serializableTransactionsWithDifferentNamesDoNotConflict")
 	void tenantsWithTheirOwnSchemaShareTheTable(String product) {
 		DataSource pool = pool(Database.of(product), 1);
 		DataSource database = new DelegatingDataSource(pool) {
@@ -325,6 +326,7 @@ class OutboxDatabaseTests {
 
 	@ParameterizedTest
 	@MethodSource("products")
+	@Variant(of = "serializableTransactionsWithDifferentNamesDoNotConflict")
 	void lockedNamesAndAFailingTopicHoldNoOtherRow(String product) {
 		OutboxWithoutBroker outbox = new OutboxWithoutBroker(pool(Database.of(product), 2));
 		Runnable sendNames = () -> IntStream.range(0, 600).forEach((number) -> outbox.sendNamed("name" + number));

@@ -47,6 +47,7 @@ class OutboxTroubleTests {
 	private final String url = Database.postgres();
 
 	@Test
+	@Variant(of = "rowsThatCannotBeDeletedAreNotSentAgain")
 	void rowsOfAnInstanceWithoutKafkaAreSentByTheOtherInTheirOrder() {
 		try (Relay network = new Relay();
 				Cluster cluster = Cluster.behind(network, "PLAINTEXT", Map.of());
@@ -83,6 +84,7 @@ class OutboxTroubleTests {
 
 	/** The waiting rows are larger than the producer's memory. */
 	@Test
+	@Variant(of = "rowsThatCannotBeDeletedAreNotSentAgain")
 	void partitionWithoutALeaderHoldsNoOtherTopicOrPartition() {
 		int count = Effort.of(1_200, 10_000);
 		try (Cluster cluster = Cluster.of(2, Map.of()); OutboxApp app = start(cluster.bootstrap())) {

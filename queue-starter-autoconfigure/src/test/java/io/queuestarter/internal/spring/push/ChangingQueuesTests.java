@@ -164,6 +164,7 @@ class ChangingQueuesTests {
 	}
 
 	@Test
+	@Variant(of = "queuesChangeUnderLoadOnTwoInstancesWithoutLossOrRepetition")
 	void instanceWithOnlyKafkasAssignorSharesTheGroupAndCanLeave() {
 		String topic = Broker.newTopic("mixed", 2);
 		add("mixed", topic);

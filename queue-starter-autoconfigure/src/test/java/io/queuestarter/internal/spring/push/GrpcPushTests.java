@@ -23,6 +23,7 @@ import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.Relay;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -77,6 +78,7 @@ class GrpcPushTests {
 	}
 
 	@Test
+	@Variant(of = "onlyRetriesThatTheServiceCausesAreCounted")
 	void serviceThatSkipsAfterThreeRetriesDropsNothingInAnOutage() {
 		this.service
 			.answering((call) -> (call.retries() >= 3) ? call.with("kafka-action", "Skip", Status.FAILED_PRECONDITION)
@@ -127,6 +129,7 @@ class GrpcPushTests {
 	}
 
 	@Test
+	@Variant(of = "timeoutIsCountedAsARetry")
 	void deadlineIsSentAndMissingItIsATimeout() {
 		this.service.answering((call) -> null);
 		this.push.send("one");

@@ -36,6 +36,7 @@ import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -190,6 +191,7 @@ class HttpPushTests {
 
 	@ParameterizedTest
 	@Cases(value = { "302", "401", "503" }, variants = { "404", "500" })
+	@Variant(of = "recordAtFaultIsDeadLetteredAfterOneAttempt")
 	void anythingElseLooksLikeAnOutage(int status) {
 		String topic = Broker.newTopic("push", 1);
 		Broker.sendNumbers(topic, 1, 60);
@@ -207,6 +209,7 @@ class HttpPushTests {
 
 	@ParameterizedTest
 	@CsvSource({ "200, Retry, 2, 0", "500, Skip, 1, 0", "500, Stash, 1, 1" })
+	@Variant(of = "recordAtFaultIsDeadLetteredAfterOneAttempt")
 	void actionOfUForwarderOverridesTheStatus(int status, String action, int requested, int dead) {
 		String topic = Broker.newTopic("push", 1);
 		Broker.send(topic, null, "one");

@@ -32,6 +32,7 @@ import io.queuestarter.testkit.CompanyRig;
 import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.RigService;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -48,6 +49,7 @@ class ProxyJarTests {
 	private Path folder;
 
 	@Test
+	@Variant(of = "ChangingQueuesTests#queuesChangeUnderLoadOnTwoInstancesWithoutLossOrRepetition")
 	void twoInstancesFollowTheirFile() throws Exception {
 		RigService billing = RigService.on(CompanyRig.standard()).grantAll();
 		RigService ratings = RigService.on(CompanyRig.standard()).grant(billing.name(), (resource, operation) -> true);

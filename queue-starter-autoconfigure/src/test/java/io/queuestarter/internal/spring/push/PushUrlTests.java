@@ -92,7 +92,7 @@ class PushUrlTests {
 	}
 
 	@Test
-	@Variant(of = "ProxyJarTests#twoInstancesFollowTheirFile")
+	@Variant(of = "ChangingQueuesTests#queuesChangeUnderLoadOnTwoInstancesWithoutLossOrRepetition")
 	void grpcReachesTheAddressOfAHostWithAnUnderscore() throws Exception {
 		Attempt attempt = mock();
 		given(attempt.remaining()).willReturn(Duration.ofMinutes(1));

@@ -21,6 +21,7 @@ import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -76,6 +77,7 @@ class ReceiverTests {
 
 	@ParameterizedTest
 	@Cases(value = { "UNIMPLEMENTED", "UNAUTHENTICATED" }, variants = { "UNAVAILABLE", "RESOURCE_EXHAUSTED" })
+	@Variant(of = "grpcStatusDecides")
 	void otherGrpcStatusLooksLikeAnOutage(String status) {
 		String topic = Broker.newTopic("push", 1);
 		for (int number = 0; number < 60; number++) {
@@ -100,6 +102,7 @@ class ReceiverTests {
 	}
 
 	@Test
+	@Variant(of = "cloudEventsLibraryReadsTheRecord")
 	void serverThatIsKilledAgainAndAgainMissesNothing() {
 		String topic = Broker.newTopic("push", 4);
 		int restarts = Effort.of(1, 3, 10);

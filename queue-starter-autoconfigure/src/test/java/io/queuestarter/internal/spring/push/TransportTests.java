@@ -38,6 +38,7 @@ import org.springframework.util.function.ThrowingSupplier;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.Relay;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -56,6 +57,7 @@ class TransportTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "http", "grpc" })
+	@Variant(of = "recordsThatNeverGetAConnectionWait")
 	void connectionsThatAreDroppedSilentlyAreReplaced(String scheme) {
 		try (GrpcService grpc = new GrpcService();
 				Relay relay = new Relay();
@@ -113,6 +115,7 @@ class TransportTests {
 
 	@ParameterizedTest
 	@ValueSource(ints = { 60, 0 })
+	@Variant(of = "tokenIsRenewedBeforeItExpires")
 	void recordsShareOneTokenRequest(int seconds) {
 		this.push.send(250);
 
@@ -153,8 +156,10 @@ class TransportTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource(delimiter = '|', value = { "503 | EEEE, dd-MMM-yy HH:mm:ss 'GMT' |", "429 | EEE MMM ppd HH:mm:ss yyyy |",
-			"500 | EEE, dd MMM yyyy HH:mm:ss 'GMT' | Retry", "200 | EEE, dd MMM yyyy HH:mm:ss 'GMT' | Retry" })
+	@CsvSource(delimiter = '|',
+			value = { "503 | EEEE, dd-MMM-yy HH:mm:ss 'GMT' |", "429 | EEE MMM ppd HH:mm:ss yyyy |",
+					"500 | EEE, dd MMM yyyy HH:mm:ss 'GMT' | Retry", "200 | EEE, dd MMM yyyy HH:mm:ss 'GMT' | Retry" })
+	@Variant(of = "statusDecidesEvenIfTheBodyIsCutOffOrStalls")
 	void retryAfterIsHonoured(int status, String format, String action) {
 		AtomicReference<Instant> due = new AtomicReference<>();
 		this.http.answering((exchange) -> {

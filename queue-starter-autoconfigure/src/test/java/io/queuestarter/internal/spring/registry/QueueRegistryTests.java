@@ -43,6 +43,7 @@ import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.Hold;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -230,6 +231,7 @@ class QueueRegistryTests {
 
 	@Test
 	@Tag("slow")
+	@Variant(of = "handlerReplacesAndRemovesItsOwnQueue")
 	void cyclesLeaveNoThreadClientMeterOrQueueBehind() throws Exception {
 		try (QueueApp app = QueueApp.of(Nothing.class).web().start()) {
 			QueueRegistry queues = app.bean(QueueRegistry.class);

@@ -2,11 +2,13 @@ package io.queuestarter.internal.engine.consumer.deferred;
 
 import java.util.stream.IntStream;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 import io.queuestarter.testkit.Effort;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -14,6 +16,8 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Whenever the owner of deferred keys and tenants fails, no record is lost, and the
  * newest of each key runs last.
  */
+@Tag("slow")
+@Tag("simulation")
 class DeferredKeysModelTests {
 
 	private static final int STEPS = 80;
@@ -22,6 +26,7 @@ class DeferredKeysModelTests {
 
 	@ParameterizedTest
 	@EnumSource
+	@Variant(of = "faultAfterEveryStepWithTenantsThatShareKeys")
 	void faultAfterEveryStep(PartitionModel.Fault fault) {
 		check(fault, false);
 	}

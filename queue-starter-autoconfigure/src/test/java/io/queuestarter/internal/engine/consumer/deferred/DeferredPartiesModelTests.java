@@ -19,6 +19,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.apache.kafka.common.record.TimestampType;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -53,6 +54,8 @@ import static org.assertj.core.api.Assertions.assertThat;
  * seed draws each step, and records finish in any order. No commit calls an unfinished
  * record finished, and an orderly change of owner repeats nothing.
  */
+@Tag("slow")
+@Tag("simulation")
 class DeferredPartiesModelTests {
 
 	private static final TopicPartition ID = new TopicPartition("trips-billing-retry", 0);

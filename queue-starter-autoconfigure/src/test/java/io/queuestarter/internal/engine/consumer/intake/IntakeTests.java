@@ -35,6 +35,7 @@ import io.queuestarter.testkit.NoAnswers;
 import io.queuestarter.testkit.Records;
 import io.queuestarter.testkit.Seeds;
 import io.queuestarter.testkit.Trust;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
@@ -365,6 +366,7 @@ class IntakeTests {
 	}
 
 	@Test
+	@Variant(of = "recordOfAnEarlierAssignmentDoesNotStandInTheWayOfItsRedelivery")
 	void oneSlowRecordDoesNotBoundHowFarOthersGo() {
 		Fixture fixture = new Fixture().window(Integer.MAX_VALUE);
 		Intake intake = fixture.intake();
@@ -614,6 +616,7 @@ class IntakeTests {
 	}
 
 	@Test
+	@Variant(of = "bytesThatAreStuckInOnePartitionStopNoOther")
 	void anyPollUnderAnyBoundsIsHandledOnceInOrder() {
 		SplittableRandom random = Seeds.random("IntakeTests");
 		for (int round = 0; round < 300; round++) {

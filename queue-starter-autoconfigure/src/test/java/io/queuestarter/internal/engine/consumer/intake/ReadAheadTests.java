@@ -27,6 +27,7 @@ import io.queuestarter.internal.engine.delivery.range.Progress;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.test.ManualClock;
 import io.queuestarter.testkit.Records;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -106,6 +107,7 @@ class ReadAheadTests {
 
 	@ParameterizedTest
 	@CsvSource({ "1, 1000", "5, 1000", "12, 1000", "40, 1000", "60, 100", "1, 10000", "2, 100000" })
+	@Variant(of = "partitionThatAnOperatorPausesDelaysNoOther")
 	void backlogBesideAnEmptyPartitionKeepsAllSlotsBusy(int slots, int recordSize) {
 		this.size = recordSize;
 		begin(slots);
@@ -117,6 +119,7 @@ class ReadAheadTests {
 	}
 
 	@Test
+	@Variant(of = "partitionThatAnOperatorPausesDelaysNoOther")
 	void windowThatIsFullButMovesIsReadAhead() {
 		this.holdsFrom = 0;
 		begin(40);
@@ -132,6 +135,7 @@ class ReadAheadTests {
 	}
 
 	@Test
+	@Variant(of = "partitionThatAnOperatorPausesDelaysNoOther")
 	void windowThatStandsStillDelaysOthersOnlyBriefly() {
 		this.holdsFrom = 100_000;
 		begin(40);

@@ -10,6 +10,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+import io.queuestarter.testkit.Variant;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
@@ -34,6 +36,7 @@ class AdaptiveLimitMixTests {
 			250, 250, 100, 3000, 0.1
 			250, 250, 10, 20000, 0.01
 			""")
+	@Variant(of = "oneSlowTaskDoesNotStopTheSearch")
 	void keepsTheWorkersBusy(int most, int workers, int quickMillis, int slowMillis, double slowShare) {
 		double possible = workers * 1000.0 * SECONDS / (quickMillis * (1 - slowShare) + slowMillis * slowShare);
 		for (int seed = 1; seed <= 3; seed++) {

@@ -30,6 +30,7 @@ import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.Http.Answer;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -61,6 +62,7 @@ class GroupTests {
 	}
 
 	@Test
+	@Variant(of = "jobIsControlledThroughTheOtherInstanceAndOutlivesBoth")
 	void stuckRecordOfTheOtherInstanceIsShownAndSkipped() {
 		start(UnaryOperator.identity());
 		send("stuck secret", 1);
@@ -126,6 +128,7 @@ class GroupTests {
 	}
 
 	@Test
+	@Variant(of = "jobIsControlledThroughTheOtherInstanceAndOutlivesBoth")
 	void outcomesOutliveLettersAndInstancesButNotTheReportTopic() {
 		start(UnaryOperator.identity());
 		Stream.of("stuck", "fine").forEach((value) -> send(value, 1));
@@ -162,6 +165,7 @@ class GroupTests {
 	}
 
 	@Test
+	@Variant(of = "jobIsControlledThroughTheOtherInstanceAndOutlivesBoth")
 	void giveUpReachesTheOtherInstance() {
 		start((app) -> app.with("kafka-queue.defaults.retry.side-topic", "none"));
 		send("down", 80);
@@ -178,6 +182,7 @@ class GroupTests {
 	}
 
 	@Test
+	@Variant(of = "jobIsControlledThroughTheOtherInstanceAndOutlivesBoth")
 	void limitsAndPausesAreConfirmedByBothAndTheLagKeepsGrowing() {
 		start((app) -> app.with("kafka-queue.defaults.buffer.max-records", 20));
 
@@ -236,6 +241,7 @@ class GroupTests {
 	}
 
 	@Test
+	@Variant(of = "searchTellsTheFateOfEachRecord")
 	void recordThatWaitsDuringAShutdownIsNotProcessedAndAPauseIsNotBeingStuck() {
 		// Ordered, or the other instance would take over and process the record at once.
 		start((app) -> app.with("kafka-queue.defaults.dispatch.max-in-flight", 1)

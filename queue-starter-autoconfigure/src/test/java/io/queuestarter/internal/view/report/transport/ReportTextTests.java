@@ -39,6 +39,7 @@ import io.queuestarter.internal.view.report.status.TenantStatus;
 import io.queuestarter.internal.view.report.status.Tenants;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Fuzz;
+import io.queuestarter.testkit.Variant;
 import io.queuestarter.upgrade.Release;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -52,6 +53,7 @@ import static org.assertj.core.api.Assertions.entry;
 class ReportTextTests {
 
 	@Test
+	@Variant(of = "anyDamageIsRefusedOrLeavesAWholeReport")
 	void anyTextSurvives() {
 		Fuzz.check("reports", (fuzz) -> {
 			String text = fuzz.text() + "#\\u0041";

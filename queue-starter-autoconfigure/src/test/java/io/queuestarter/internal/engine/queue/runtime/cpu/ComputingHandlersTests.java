@@ -24,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import io.queuestarter.QueueListener;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -44,6 +45,7 @@ class ComputingHandlersTests {
 
 	@ParameterizedTest
 	@ValueSource(classes = { Computing.class, ComputingBatches.class, Compressing.class })
+	@Variant(of = "callsThatWaitInASocketGetAllSlots")
 	void anotherQueueRunsWhileTheBacklogWaitsWithoutSlots(Class<?> type) throws IOException {
 		int size = (type == ComputingBatches.class) ? 2 : 1;
 		QueueApp.Builder builder = (size > 1) ? app(type).with("kafka-queue.listeners.busy.batch.size", size)

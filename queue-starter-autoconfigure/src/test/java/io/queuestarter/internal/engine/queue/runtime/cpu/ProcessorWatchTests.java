@@ -12,6 +12,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.engine.dispatch.CallGate;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -105,6 +106,7 @@ class ProcessorWatchTests {
 
 	@ParameterizedTest
 	@CsvSource({ "500,100,0", "1000,100,0", "3000,100,0", "0,20,2000" })
+	@Variant(of = "callsThatWaitAndComputeNeitherCrowdNorIdleTheProcessors")
 	void callsThatWaitForLongCrowdTheProcessorsOnlyAtFirst(int before, int millis, int after) {
 		this.machine.lane((call) -> new Call(before, millis, after));
 		this.machine.run(20_000);
