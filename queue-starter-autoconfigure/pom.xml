@@ -342,6 +342,11 @@
 			<dependencies>
 				<!-- Test -->
 				<dependency>
+					<groupId>io.github.resilience4j</groupId>
+					<artifactId>resilience4j-ratelimiter</artifactId>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
 					<groupId>com.google.protobuf</groupId>
 					<artifactId>protobuf-java</artifactId>
 					<scope>test</scope>
@@ -634,11 +639,6 @@
 				<soak.rate>20</soak.rate>
 			</properties>
 			<dependencies>
-				<dependency>
-					<groupId>io.github.resilience4j</groupId>
-					<artifactId>resilience4j-ratelimiter</artifactId>
-					<scope>test</scope>
-				</dependency>
 				<!-- The module queue-starter adds this to each application -->
 				<dependency>
 					<groupId>io.github.resilience4j</groupId>

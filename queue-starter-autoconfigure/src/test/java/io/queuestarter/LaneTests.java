@@ -324,7 +324,7 @@ class LaneTests {
 	}
 
 	@Test
-	@Variant(of = "SlowProviderTests#backlogOfTheDefaultLaneStaysBesideAnIdleLane")
+	@Variant(of = "SlowProviderTests#floodOfATestLaneHidesNoRecordOfAnIdleDefaultLane")
 	void laneThatGoesOnIsNotParkedAlthoughItsBacklogFillsTheWindow() {
 		String topic = Broker.newTopic("lane-backlog", 1);
 		for (int number = 0; number < 200; number++) {
