@@ -878,7 +878,7 @@
 				<kotlin.version>2.3.21</kotlin.version>
 			</properties>
 		</profile>
-		<!-- The first release of its line, for tests of classes that are compiled already: .ci/run verify boot-4.0 -->
+		<!-- The first release of its line, for tests of classes that are compiled already: .ci/full boot-4.0 -->
 		<profile>
 			<id>boot-4.0</id>
 			<properties>
