@@ -35,7 +35,8 @@ public final class Interleavings {
 		explore(operations, FEW_SCENARIOS);
 	}
 
-	private static void explore(Class<?> operations, int scenarios) {
+	/** Tries the schedules of so many random scenarios. */
+	public static void explore(Class<?> operations, int scenarios) {
 		new ModelCheckingOptions().iterations(scenarios)
 			.invocationsPerIteration(INVOCATIONS)
 			.threads(THREADS)

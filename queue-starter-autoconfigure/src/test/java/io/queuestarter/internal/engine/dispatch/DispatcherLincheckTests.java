@@ -14,6 +14,7 @@ import io.queuestarter.internal.engine.gate.Limit;
 import io.queuestarter.internal.engine.gate.Line;
 import io.queuestarter.internal.engine.gate.Obstacle;
 import io.queuestarter.internal.engine.gate.Scope;
+import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.Interleavings;
 import io.queuestarter.testkit.Variant;
 
@@ -27,7 +28,7 @@ class DispatcherLincheckTests {
 
 	@Test
 	void noScheduleBreaksTheDispatcher() {
-		Interleavings.explore(Operations.class);
+		Interleavings.explore(Operations.class, Effort.of(1, 20));
 	}
 
 	@Test
