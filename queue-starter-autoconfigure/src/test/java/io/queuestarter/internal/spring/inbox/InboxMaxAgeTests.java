@@ -129,7 +129,12 @@ class InboxMaxAgeTests {
 	private void chargeAndForgetOffsets(QueueApp.Builder service, int count) {
 		send("trip", count);
 		try (QueueApp app = service.start()) {
-			QueueApp.eventually().until(() -> app.queue("billing").outcomes().acknowledgedCount() == count);
+			// Each trip opens a connection, so their total time depends on the machine.
+			for (int step = 1; step <= 5; step++) {
+				int due = count * step / 5;
+				QueueApp.eventually().until(() -> app.queue("billing").outcomes().acknowledgedCount() >= due);
+			}
+			assertThat(app.queue("billing").outcomes().acknowledgedCount()).isEqualTo(count);
 		}
 		Broker.await(Broker.admin()
 			.alterConsumerGroupOffsets(this.topic, Map.of(new TopicPartition(this.topic, 0), new OffsetAndMetadata(0)))
