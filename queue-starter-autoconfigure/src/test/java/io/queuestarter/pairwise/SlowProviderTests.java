@@ -303,7 +303,7 @@ class SlowProviderTests {
 
 		world.run(25_000);
 
-		// Calls that hang move after half of their timeout.
+		// The 500 calls that hang in the slots move after half of their timeout.
 		assertThat(world.kafka.records(World.SIDE).size()).isLessThanOrEqualTo(hangs ? 500 : 0);
 	}
 

@@ -26,10 +26,10 @@ public final class SlowLanes {
 	/** The first calls of a lane open connections, so for this time it is not slow. */
 	private static final long NEW_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-	/** A lane's records are rare if the default lane starts so many times as many. */
+	/** A lane's records are rare if the default lane starts 50 for each of them. */
 	private static final int RARE_RATIO = 50;
 
-	/** Rare records count nevertheless if their calls are so many times as quick. */
+	/** The default lane still moves for rare records that run four times as fast. */
 	private static final int QUICK_RATIO = 4;
 
 	private final List<State> lanes;
@@ -84,12 +84,12 @@ public final class SlowLanes {
 			ShareLoad load = loads.get(index);
 			// With few slots or a rate, quick calls also leave over a second of work.
 			boolean isSlow = SurplusPolicy.isSlow(load) || (!load.isNew() && load.waiting() > load.perSecond());
-			this.lanes.get(index).slow = (isSlow && isInTheWay(index, loads, nowNanos)) ? load : null;
+			this.lanes.get(index).slow = (isSlow && hasNeighbourWithRoom(index, loads, nowNanos)) ? load : null;
 		}
 	}
 
-	/** An idle lane counts, too, because its records may lie unread. */
-	private boolean isInTheWay(int slow, List<ShareLoad> loads, long nowNanos) {
+	/** Beside a named lane, an idle one counts, because its records may lie unread. */
+	private boolean hasNeighbourWithRoom(int slow, List<ShareLoad> loads, long nowNanos) {
 		return IntStream.range(0, loads.size())
 			.filter((other) -> other != slow && nowNanos - this.lanes.get(other).freeNanos < NEW_NANOS)
 			.anyMatch(
